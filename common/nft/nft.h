@@ -22,7 +22,7 @@
 /* On an exit node, it accepts IPv6 unless the destination is in a LAN of the host. */
 #define NFT_EXIT_IPV6_CHAIN "exit_ipv6"
 /* The command writes these chains for the access rules: see
- * wesher/launch/filter_chains.c. */
+ * wesher/command/launch/filter_chains.c. */
 #define NFT_SELF_CHAIN	      "self"
 #define NFT_ANSWERS_CHAIN     "answers"
 #define NFT_EXEMPT_CHAIN      "exempt"

@@ -1,7 +1,7 @@
 /*
  * The last steps into a sandbox. The command cannot take them, because they
  * would prevent its exec: see SANDBOXES in wesher-priv(8). The earlier steps
- * are in wesher/launch/privileges.c.
+ * are in wesher/command/launch/privileges.c.
  */
 #include <sys/prctl.h>
 #include <sys/syscall.h>

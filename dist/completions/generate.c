@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/cli/cli.h"
+#include "wesher/command/cli/cli.h"
 
 /* Text within single quotes, with a backslash before each of these characters. */
 static void

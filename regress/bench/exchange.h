@@ -20,7 +20,7 @@
 
 #include "common/boundary/boundary.h"
 #include "common/values/values.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 #define PORT	   7946
 #define META_LEN   124

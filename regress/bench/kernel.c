@@ -33,7 +33,7 @@
 #include "common/sys/sys.h"
 #include "common/values/values.h"
 #include "priv/kernel/kernel_int.h"
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 #include "regress/lib/tables.h"
 
 #define IFACE  "wgbench"

@@ -20,7 +20,7 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "common/values/values.h"
-#include "wesher/launch/launch_int.h"
+#include "wesher/command/launch/launch_int.h"
 #include "regress/bench/member.h"
 
 #define NOBODY	   65534

@@ -38,10 +38,10 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
-#include "wesher/lib/lib.h"
-#include "wesher/net/net.h"
-#include "wesher/proto/proto.h"
-#include "wesher/swim/swim.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/gossip/swim/swim.h"
 #include "regress/lib/swim_defaults.h"
 
 #define TARGET	 0x7f000001u /* 127.0.0.1: the process that is measured */

@@ -31,7 +31,7 @@
 #include <sodium.h>
 
 #include "common/sys/sys.h"
-#include "wesher/proto/proto_int.h"
+#include "wesher/gossip/proto/proto_int.h"
 
 #define SOURCES 4
 #define BATCHES \

@@ -22,8 +22,8 @@
 #include <event2/event.h>
 
 #include "common/sys/sys.h"
-#include "wesher/children/children.h"
-#include "wesher/relay/relay.h"
+#include "wesher/gossip/children/children.h"
+#include "wesher/subprocesses/relay/relay.h"
 
 #define PACKET 1392 /* with IP and UDP as long as the MTU of a tunnel */
 #define TRAIN  45

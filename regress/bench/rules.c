@@ -9,10 +9,10 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "priv/kernel/kernel.h"
-#include "priv/priv.h"
-#include "wesher/compiler/compiler.h"
-#include "wesher/launch/launch_int.h"
-#include "wesher/rules/rules.h"
+#include "wesher/policy/policy.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/command/launch/launch_int.h"
+#include "wesher/shared/rules/rules.h"
 
 #define MEMBERS 1000
 #define GROUPS	50

@@ -9,27 +9,26 @@ broken() { # FILE INCLUDE
 	! regress/lib/layers "$OUT/tree"
 }
 check "a lower layer may not include a higher one" \
-    broken wesher/proto/gob.c '"wesher/mesh/mesh.h"'
-check "nor swim/ net/" broken wesher/swim/swim.c '"wesher/net/net.h"'
+    broken wesher/gossip/proto/gob.c '"wesher/gossip/mesh/mesh.h"'
+check "nor swim/ net/" broken wesher/gossip/swim/swim.c '"wesher/gossip/net/net.h"'
 check "nor relay/ what handles keys" \
-    broken wesher/relay/relay_process.c '"wesher/proto/proto.h"'
-check "nor the gossip process the root process" \
-    broken wesher/cli/key.c '"priv/priv.h"'
-check "nor common/ one of the programs" broken common/log.c '"priv/priv.h"'
+    broken wesher/subprocesses/relay/relay_process.c '"wesher/gossip/proto/proto.h"'
+check "nor wesher-priv the policy" broken priv/main.c '"wesher/policy/policy.h"'
+check "nor common/ one of the programs" broken common/log.c '"wesher/policy/policy.h"'
 check "nor priv/kernel/ the boundary" \
     broken priv/kernel/nl.c '"common/boundary/boundary.h"'
 check "nor another folder a private header" \
-    broken wesher/mesh/save.c '"wesher/swim/swim_int.h"'
-check "nor swim/ libevent" broken wesher/swim/swim.c '<event2/event.h>'
+    broken wesher/gossip/mesh/save.c '"wesher/gossip/swim/swim_int.h"'
+check "nor swim/ libevent" broken wesher/gossip/swim/swim.c '<event2/event.h>'
 check "nor a subject a later one" \
-    broken wesher/addr/underlay.c '"wesher/nat/nat.h"'
+    broken wesher/gossip/addr/underlay.c '"wesher/gossip/nat/nat.h"'
 check "nor the gossip process the inside of the mesh" \
-    broken wesher/gossip/gossip.c '"wesher/mesh/mesh_int.h"'
+    broken wesher/gossip/gossip.c '"wesher/gossip/mesh/mesh_int.h"'
 
 has_files() { # NAME...: is a folder with these files accepted?
 	rm -rf "$OUT/tree"
-	mkdir -p "$OUT/tree/common" "$OUT/tree/priv" "$OUT/tree/wesher/lib"
-	(cd "$OUT/tree/wesher/lib" && touch "$@")
+	mkdir -p "$OUT/tree/common" "$OUT/tree/priv" "$OUT/tree/wesher/shared/lib"
+	(cd "$OUT/tree/wesher/shared/lib" && touch "$@")
 	regress/lib/layers "$OUT/tree"
 }
 refuses_files() { # REASON NAME...
@@ -47,16 +46,16 @@ calls() { # CALLER CALLEE: a call without an include
 	rm -rf "$OUT/tree"
 	(
 		mkdir -p "$OUT/tree" && cd "$OUT/tree" &&
-		    mkdir -p common priv "wesher/$1" "wesher/$2" || exit 2
-		echo "void f(void); void g(void) { f(); }" >"wesher/$1/g.c"
-		echo "void f(void) {}" >"wesher/$2/f.c"
-		for c in wesher/*/*.c; do
+		    mkdir -p common priv "wesher/gossip/$1" "wesher/gossip/$2" || exit 2
+		echo "void f(void); void g(void) { f(); }" >"wesher/gossip/$1/g.c"
+		echo "void f(void) {}" >"wesher/gossip/$2/f.c"
+		for c in wesher/*/*/*.c; do
 			cc -c -o "${c%c}o" "$c" || exit 2
 		done
 	) && regress/lib/layers "$OUT/tree" .
 }
 calls_upwards() {
-	calls join mesh | grep "g.c calls f of wesher/mesh/f.c"
+	calls join mesh | grep "g.c calls f of wesher/gossip/mesh/f.c"
 }
 check "mesh/ may call a subject" calls mesh join
 check "a subject may not call mesh/" calls_upwards
@@ -65,11 +64,11 @@ calls_in_a_circle() {
 	rm -rf "$OUT/tree"
 	(
 		mkdir -p "$OUT/tree" && cd "$OUT/tree" &&
-		    mkdir common priv wesher && cd priv || exit 2
+		    mkdir -p common priv wesher/policy && cd wesher/policy || exit 2
 		echo "void f(void); void g(void) { f(); }" >g.c
 		echo "void g(void); void f(void) { g(); }" >f.c
 		cc -c f.c g.c
-	) && regress/lib/layers "$OUT/tree" . | grep "f.c priv/g.c: .* circle"
+	) && regress/lib/layers "$OUT/tree" . | grep "f.c wesher/policy/g.c: .* circle"
 }
-check "the files of priv/ may not call each other in a circle" calls_in_a_circle
+check "the files of policy/ may not call each other in a circle" calls_in_a_circle
 done_testing

@@ -11,7 +11,7 @@ section() { # TITLE: the page's, its markup in it
 	sed -n "/^\.Sh $1\$/,/^\.Sh /p" man/wesher.8
 }
 no_variable() {
-	sed -n 's/.*{"\([a-z-]*\)".*F_NOENV.*/\1/p' wesher/options/option_table.c |
+	sed -n 's/.*{"\([a-z-]*\)".*F_NOENV.*/\1/p' wesher/command/options/option_table.c |
 	    sort
 }
 said_so() {
@@ -23,7 +23,7 @@ said_so >"$OUT/said"
 check "some options have no variable" test -s "$OUT/source"
 check "wesher(8) says which" diff "$OUT/source" "$OUT/said"
 passed_on() {
-	sed -n '/kept\[.*\] = {/,/}/p' wesher/launch/exec_priv.c | grep -o '"[A-Z_]*"' |
+	sed -n '/kept\[.*\] = {/,/}/p' wesher/command/launch/exec_priv.c | grep -o '"[A-Z_]*"' |
 	    tr -d '"' | sort
 }
 passed_on >"$OUT/source"

@@ -2,22 +2,22 @@
 # The unit programs under valgrind memcheck: no invalid access, no use of what was
 # never set, no lost memory. ALL=1 (make memcheck, check-long): each of them, built
 # with SANDBOX=no, some minutes; else those of the readers of what strangers send,
-# which enter no sandbox. launch/exec_priv needs pidfd_open(2), which valgrind lacks,
-# and priv/table tests the kernel.
+# which enter no sandbox. command/launch/exec_priv needs pidfd_open(2), which valgrind lacks,
+# and policy/table tests the kernel.
 . "$(dirname "$0")/lib.sh"
 need valgrind
 D=$O
-names="proto/msgpack proto/message proto/message_forms proto/packet_captured
-    proto/packet proto/lzw proto/cipher proto/node_meta common/privmsg
-    priv/names priv/resolv priv/logfwd common/addr common/check swim/suspicion
-    swim/broadcast_queue swim/member swim/merge priv/policy priv/wg"
+names="gossip/proto/msgpack gossip/proto/message gossip/proto/message_forms gossip/proto/packet_captured
+    gossip/proto/packet gossip/proto/lzw gossip/proto/cipher gossip/proto/node_meta common/privmsg
+    policy/names policy/resolv policy/logfwd common/addr common/check gossip/swim/suspicion
+    gossip/swim/broadcast_queue gossip/swim/member gossip/swim/merge policy/policy priv/wg"
 if [ -n "${ALL:-}" ]; then
 	D=build-mem names=
-	for c in regress/unit/*/*.c; do
+	for c in regress/unit/*/*.c regress/unit/*/*/*.c; do
 		name=${c#regress/unit/}
 		name=${name%.c}
 		case $name in
-		launch/exec_priv | priv/table) ;;
+		command/launch/exec_priv | policy/table) ;;
 		*) names="$names $name" ;;
 		esac
 	done

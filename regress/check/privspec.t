@@ -13,23 +13,23 @@ same() { # WHAT PAGE'S SOURCES' SOURCE...
 }
 same options 's/^\.(Op )?Fl -([a-z-]+).*/\2/p' \
     's/.*strcmp\([][*a-z0-9]+, "--([a-z-]+)"\).*/\1/p' \
-    "priv/main.c wesher/launch/priv_task.c"
+    "wesher/policy/main.c wesher/command/launch/priv_task.c"
 same descriptors 's/^\.It Dv HANDOVER_FD_([A-Z]+) Ta.*/\1/p' \
     '/_END/d;s/^	HANDOVER_FD_([A-Z]+).*/\1/p' common/boundary/boundary.h
 same records 's/^\.It Sy ([A-Z_]+)( Pq .*)?$/\1/p' \
     's/^	R\(([A-Z_]+), .*/\1/p' common/boundary/boundary.h
 same "states for each request" 's/^\.It Sy ([A-Z_]+) Pq (.*)/\1 \2/p' \
     '/^    \{PRIV_/{s/IN\(([A-Z]+)\)/\1/g;s/ \|//g
-	s/^    \{PRIV_([A-Z_]+), (.*), do_.*/\1 \2/p;}' priv/request_dispatch.c
+	s/^    \{PRIV_([A-Z_]+), (.*), do_.*/\1 \2/p;}' wesher/policy/request_dispatch.c
 same states 's/^\.It ([A-Z]+) Ta .*/\1/p' \
-    '/^enum priv_state/{s/.*\{ PS_| \}.*//g;s/, PS_/\n/g;p;}' priv/priv.h
+    '/^enum priv_state/{s/.*\{ PS_| \}.*//g;s/, PS_/\n/g;p;}' wesher/policy/policy.h
 same refusals 's/^\.It Er ([A-Z]+)$/\1/p' 's/^	    \{(E[A-Z]+), ".*/\1/p' \
     common/boundary/privmsg.c
 # The headers also have constants that are no limits of the boundary.
 {
 	sed -n '/^\/\* check\.c/,/^\/\* hostname\.c/p' common/values/values.h
 	sed -n '/^#define PRIV_VERSION/,$p' common/boundary/boundary.h
-	sed '/^#define EXPELLED_MAX/d;/^#define RESOLV_MAX/d' priv/priv.h
+	sed '/^#define EXPELLED_MAX/d;/^#define RESOLV_MAX/d' wesher/policy/policy.h
 } >"$OUT/limits.h"
 same limits '/HANDOVER/d;/^\.It Dv/{s/,([0-9]{3}) /\1 /;s/.*Dv (.*) Ta ([0-9]+) Ta.*/\1 \2/p;}' \
     's/^(#define |	)([A-Z_]+)[ 	=]+([0-9]+)(,? .*|,)?$/\2 \3/p' \

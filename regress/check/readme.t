@@ -63,7 +63,7 @@ while read -r test; do
 	    "regress/$test"
 done <"$OUT/tests"
 
-sed -n 's/.*\.name = "\([a-z_0-9]*\)".*/\1/p' wesher/lib/problem*.c | sort >"$OUT/codes"
+sed -n 's/.*\.name = "\([a-z_0-9]*\)".*/\1/p' wesher/shared/lib/problem*.c | sort >"$OUT/codes"
 sed -n 's/^| `\([a-z_0-9]*\)`.*/\1/p' man/troubleshooting.md | sort >"$OUT/explained"
 check "there are codes of problems" grep -qx wrong_key "$OUT/codes"
 check "troubleshooting.md explains each" diff "$OUT/codes" "$OUT/explained"

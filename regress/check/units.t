@@ -117,7 +117,7 @@ check "but neither write there nor execute" \
 check "no transition scrubs the environment of ours" not grep -E \
 	    'wesher.* r?Px' "$root"/usr/share/wesher/apparmor/wesher*
 
-# regress/unit/report/metrics_text.c compares the manual's list with the daemon's page.
+# regress/unit/gossip/report/metrics_text.c compares the manual's list with the daemon's page.
 dashboard_is_complete() {
 	sed -n 's/^\.It Cm \(wesher_[a-z_]*\).*/\1/p' man/wesher.8 | sort -u >"$OUT/metrics"
 	grep '"expr"' dist/grafana/wesher.json | grep -o 'wesher_[a-z_]*' | sort -u |

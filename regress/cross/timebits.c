@@ -7,7 +7,7 @@
 
 #include <event2/event.h>
 
-#include "wesher/net/net.h"
+#include "wesher/gossip/net/net.h"
 
 int
 main(void)

@@ -26,7 +26,7 @@
 #include <sodium.h>
 
 #include "common/values/values.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 #define PINGS	  10
 #define LISTEN_MS 300 /* after each */

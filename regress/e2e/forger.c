@@ -25,7 +25,7 @@
 
 #include <sodium.h>
 
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 #define PORT	  7946
 #define HOSTS_MAX 8

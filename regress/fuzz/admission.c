@@ -5,10 +5,10 @@
  */
 #include <sodium.h>
 
-#include "wesher/lib/lib.h"
-#include "wesher/options/options.h"
-#include "wesher/sign/sign_int.h"
-#include "wesher/trust/trust_int.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/options/options.h"
+#include "wesher/command/sign/sign_int.h"
+#include "wesher/gossip/trust/trust_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct conf c, back;

@@ -14,7 +14,7 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "common/values/values.h"
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 #include "regress/fuzz/fuzz.h"
 
 #define KEYS  12

@@ -3,8 +3,8 @@
  * WireGuard and the relay get datagrams, and each can be answered with the same frame.
  */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/fallback/fallback_int.h"
-#include "wesher/relay/relay.h"
+#include "wesher/subprocesses/fallback/fallback_int.h"
+#include "wesher/subprocesses/relay/relay.h"
 
 static const struct link_ports ports = {51820, {7001, 7003}};
 static struct link l;

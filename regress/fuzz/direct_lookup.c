@@ -1,7 +1,7 @@
 /* A nameserver's reply for a name of --join. The input also serves as such a name. */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/net/net_int.h"
-#include "wesher/resolver/resolver_int.h"
+#include "wesher/gossip/net/net_int.h"
+#include "wesher/subprocesses/resolver/resolver_int.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,6 +1,6 @@
 /* A DNS message, as a query and as a reply; and the same bytes as a line of resolv.conf. */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/dns/dns_int.h"
+#include "wesher/subprocesses/dns/dns_int.h"
 
 static struct dns_hosts hosts;
 

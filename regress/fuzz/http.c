@@ -3,7 +3,7 @@
  * how they are split into reads, nor on what follows the head. A full buffer
  * always gets an answer, and only a GET that names the path gets the page.
  */
-#include "wesher/net/net.h"
+#include "wesher/gossip/net/net.h"
 #include "regress/fuzz/fuzz.h"
 
 #define PATH "/metrics"

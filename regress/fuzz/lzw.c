@@ -3,7 +3,7 @@
  * comes out, never more than the cap), and any bytes compressed and inflated
  * again.
  */
-#include "wesher/proto/proto_int.h"
+#include "wesher/gossip/proto/proto_int.h"
 #include "regress/fuzz/fuzz.h"
 
 #define CAP 65536

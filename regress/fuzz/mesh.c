@@ -9,8 +9,8 @@
  */
 #include "regress/fuzz/fuzz.h"
 #include "regress/unit/rig/mesh.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/peers/peers_int.h"
+#include "wesher/gossip/mesh/mesh_int.h"
+#include "wesher/gossip/peers/peers_int.h"
 
 #define MODE_REQUIRE	0x01
 #define MODE_LONG	0x02

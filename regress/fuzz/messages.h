@@ -2,7 +2,7 @@
 #define REGRESS_FUZZ_MESSAGES_H
 
 /* Every decoder of wire.h, and what is encoded again reads as the same. */
-#include "wesher/proto/proto_int.h"
+#include "wesher/gossip/proto/proto_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static inline bool

@@ -4,7 +4,7 @@
  * byte may put the rest into the extension field of a right struct, since the
  * fuzzer would seldom get there by itself.
  */
-#include "wesher/proto/proto_int.h"
+#include "wesher/gossip/proto/proto_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct gob g;

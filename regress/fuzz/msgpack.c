@@ -3,7 +3,7 @@
  * of every kind of value, or a skip), then what was read written and read
  * again. Reads stay within the input and stick to their first error.
  */
-#include "wesher/proto/proto_int.h"
+#include "wesher/gossip/proto/proto_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static void

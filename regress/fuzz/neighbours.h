@@ -7,7 +7,7 @@
  * until they are answered or too old, and after every event the promises of
  * MEMBERSHIP in wesher-protocol(7) are compared with what was there before.
  */
-#include "wesher/swim/swim_int.h"
+#include "wesher/gossip/swim/swim_int.h"
 #include "regress/fuzz/fuzz.h"
 #include "regress/lib/swim_defaults.h"
 #include "regress/lib/swim_lan.h"

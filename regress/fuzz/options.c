@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "common/values/values.h"
-#include "wesher/cli/cli_int.h"
-#include "wesher/launch/launch_int.h"
-#include "wesher/options/options.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/launch/launch_int.h"
+#include "wesher/command/options/options.h"
 #include "regress/fuzz/fuzz.h"
 
 #define WORDS 24

@@ -3,7 +3,7 @@
  * written again as the same bytes, apart from unknown flags and mapped addresses.
  */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 static uint8_t out[MSG_PLAIN_MAX];
 

@@ -7,8 +7,8 @@
 
 #include "common/log.h"
 #include "common/signed/signed.h"
-#include "wesher/proto/proto_int.h"
-#include "wesher/sign/sign_int.h"
+#include "wesher/gossip/proto/proto_int.h"
+#include "wesher/command/sign/sign_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct snapshot *snapshot, *copy;

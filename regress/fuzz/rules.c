@@ -1,8 +1,8 @@
 /* Access rules: any bytes as a text, and as a document that both programs use. */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/compiler/compiler.h"
-#include "wesher/proto/proto.h"
-#include "wesher/rules/rules.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/shared/rules/rules.h"
 
 static void
 use(const struct rules *r, size_t size)

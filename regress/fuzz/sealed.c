@@ -5,7 +5,7 @@
  * changed, bytes cut off or the authenticated data exchanged. Only what was
  * sealed with a known key, whole, opens, and as what it was.
  */
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/fuzz/messages.h"
 
 #define CAP 8192

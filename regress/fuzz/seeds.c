@@ -9,9 +9,9 @@
 
 #include "regress/unit/rig/vec.h"
 
-#include "wesher/compiler/compiler.h"
-#include "wesher/proto/proto.h"
-#include "wesher/rules/rules.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/shared/rules/rules.h"
 #include "regress/fuzz/fuzz.h"
 
 static const char *root;

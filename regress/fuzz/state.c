@@ -3,8 +3,8 @@
  * What is taken is legal, and written and read again it is the same.
  */
 #include "common/values/values.h"
-#include "wesher/proto/proto.h"
-#include "wesher/state/state_int.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/shared/state/state_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static void

@@ -5,7 +5,7 @@
 #include <ctype.h>
 
 #include "common/values/values.h"
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 #include "regress/fuzz/fuzz.h"
 
 /* Nothing of what a terminal or a log would obey. */

@@ -30,10 +30,10 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
-#include "wesher/lib/lib.h"
-#include "wesher/net/net.h"
-#include "wesher/proto/proto.h"
-#include "wesher/swim/swim_int.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/gossip/swim/swim_int.h"
 #include "regress/lib/swim_defaults.h"
 #include "regress/lib/swim_lan.h"
 

@@ -2,7 +2,7 @@
 #define REGRESS_SWIM_LAN_H
 
 #include "common/sys/sys.h"
-#include "wesher/swim/swim.h"
+#include "wesher/gossip/swim/swim.h"
 
 /* The timing of memberlist for a LAN, which the papers use and which keeps tests short. */
 static const struct swim_profile swim_lan = {

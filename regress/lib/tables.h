@@ -2,7 +2,7 @@
 #define REGRESS_TABLES_H
 
 /* Empty the tables of wesher-priv, which never does so itself. */
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 
 static inline void
 vacants_clear(struct vacants *vs)

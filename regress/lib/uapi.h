@@ -5,7 +5,7 @@
 
 #include "common/sys/sys.h"
 #include "priv/kernel/kernel_int.h"
-#include "wesher/launch/launch_int.h"
+#include "wesher/command/launch/launch_int.h"
 
 /* The command's connection to a userspace WireGuard, as wesher-priv gets it. */
 static inline void

@@ -10,9 +10,9 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/launch/launch_int.h"
-#include "wesher/options/options.h"
+#include "wesher/command/cli/cli.h"
+#include "wesher/command/launch/launch_int.h"
+#include "wesher/command/options/options.h"
 
 int
 main(int argc, char **argv)

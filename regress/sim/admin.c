@@ -7,11 +7,11 @@
 #include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
 #include "regress/sim/peek.h"
-#include "wesher/compiler/compiler.h"
-#include "wesher/report/report.h"
-#include "wesher/rules/rules.h"
-#include "wesher/sign/sign_int.h"
-#include "wesher/state/state_int.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/gossip/report/report.h"
+#include "wesher/shared/rules/rules.h"
+#include "wesher/command/sign/sign_int.h"
+#include "wesher/shared/state/state_int.h"
 
 #define REMEMBERED 65536
 

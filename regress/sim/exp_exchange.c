@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/sim/sim.h"
 
 #define REPEAT 20

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/values/values.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/sim/host_int.h"
 
 #define HOSTS  10

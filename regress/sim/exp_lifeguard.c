@@ -13,7 +13,7 @@
  * ack.
  *
  * Reports of deaths count at once here, as in the paper. The last row shows
- * what the delay of wesher/swim/unconfirmed.c adds.
+ * what the delay of wesher/gossip/swim/unconfirmed.c adds.
  */
 #include <stdlib.h>
 #include <string.h>

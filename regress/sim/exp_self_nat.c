@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "priv/kernel/kernel.h"
-#include "wesher/fallback/fallback.h"
+#include "wesher/subprocesses/fallback/fallback.h"
 #include "regress/sim/places.h"
 #include "regress/sim/underlay.h"
 #include "regress/sim/world.h"

@@ -6,7 +6,7 @@
  * Both run equally often.
  *
  * Members send very little gossip to a member that they never heard
- * (wesher/swim/ratelimit.c), so three meshes are measured. The targets apply to
+ * (wesher/gossip/swim/ratelimit.c), so three meshes are measured. The targets apply to
  * the first, in which all members have heard each other. The second and third
  * are only reported. In the second all started at once and joined by their
  * lists of members, and the announcement comes as soon as gossip has ended,

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "regress/sim/underlay.h"
-#include "wesher/fallback/fallback_int.h"
+#include "wesher/subprocesses/fallback/fallback_int.h"
 
 #define CHECK_INTERVAL	(10 * SEC) /* stands for TCP's keepalive */
 #define SILENCE_TIMEOUT (30 * SEC)

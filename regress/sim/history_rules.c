@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "regress/sim/history.h"
-#include "wesher/rules/rules.h"
+#include "wesher/shared/rules/rules.h"
 
 /* Once a host knows an expulsion that holds, its kernel has no tunnel to that host. */
 static bool

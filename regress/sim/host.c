@@ -10,10 +10,10 @@
 
 #include "common/values/values.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/lib/lib.h"
-#include "wesher/proto/proto.h"
-#include "wesher/state/state_int.h"
-#include "wesher/net/net_int.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/shared/state/state_int.h"
+#include "wesher/gossip/net/net_int.h"
 #include "regress/sim/underlay.h"
 
 #define EPOCH	  1790000000 /* the start, in seconds since 1970 */
@@ -34,7 +34,7 @@ struct hosts {
 
 struct node *host_current;
 
-/* Replaces wesher/lib/random.c: each host has its own random sequence. */
+/* Replaces wesher/shared/lib/random.c: each host has its own random sequence. */
 uint32_t
 random_u32(void)
 {

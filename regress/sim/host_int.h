@@ -4,7 +4,7 @@
 #include "common/boundary/boundary.h"
 #include "common/signed/signed.h"
 #include "common/sys/sys.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/gossip/mesh/mesh_int.h"
 /* The membership code has a STATE_NONE, too. */
 #define STATE_NONE STATE_NO_FILE
 #undef STATE_NONE

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/sim/underlay.h"
 
 static struct host *

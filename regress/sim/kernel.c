@@ -15,8 +15,8 @@
 #include "common/sys/sys.h"
 #include "common/values/values.h"
 #include "priv/kernel/kernel.h"
-#include "priv/priv.h"
-#include "wesher/net/net.h"
+#include "wesher/policy/policy.h"
+#include "wesher/gossip/net/net.h"
 #include "regress/lib/tables.h"
 #include "regress/sim/underlay.h"
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/sim/host_int.h"
 
 #define UDP_HEADERS    28 /* IPv4 and UDP */

@@ -1,6 +1,6 @@
 /* See peek.h. */
 #include "regress/sim/peek.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/gossip/mesh/mesh_int.h"
 
 struct state *
 peek_state(struct mesh *m)

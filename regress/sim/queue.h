@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "common/values/values.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 /*
  * Events to come: a heap of parcels (packets and streams under way) by time and

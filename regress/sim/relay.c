@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "regress/sim/underlay.h"
-#include "wesher/relay/relay_int.h"
+#include "wesher/subprocesses/relay/relay_int.h"
 
 /* A message has its parcel's head after the indexes. */
 #define HEAD_OFFSET 12

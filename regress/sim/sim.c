@@ -4,14 +4,14 @@
  * process does. Each member has its own random sequence, so that it does not
  * change the others' runs. For the daemon's mesh layer the simulator announces
  * a member after a join and tries the members of the state file
- * (wesher/join/seeds.c).
+ * (wesher/gossip/join/seeds.c).
  */
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/proto.h"
-#include "wesher/join/join_int.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/gossip/join/join_int.h"
 #include "regress/lib/swim_defaults.h"
 #include "regress/sim/host_int.h"
 

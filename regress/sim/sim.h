@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "wesher/swim/swim_int.h"
+#include "wesher/gossip/swim/swim_int.h"
 
 /*
  * The simulator: thousands of members in one process, each the production core
@@ -176,7 +176,7 @@ void leave(struct cluster *c, unsigned i);
 /* i asks j once, as --join does. node.joined has the result. */
 void join(struct cluster *c, unsigned i, unsigned j);
 /* i tries these members as a daemon tries those of its state file: several at a
- * time, until one answers (wesher/join/seeds.c). */
+ * time, until one answers (wesher/gossip/join/seeds.c). */
 void join_saved(struct cluster *c, unsigned i, const unsigned *who, unsigned n);
 
 /* Let time pass. */

@@ -1,7 +1,7 @@
 #ifndef REGRESS_SIM_INT_H
 #define REGRESS_SIM_INT_H
 
-#include "wesher/join/join.h"
+#include "wesher/gossip/join/join.h"
 #include "regress/sim/queue.h"
 #include "regress/sim/sim.h"
 

@@ -1,6 +1,6 @@
 /* Count and print each packet of a cluster with routers, when it arrives or is lost. */
 #include "regress/sim/underlay.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 #define UDP_HEADERS 28 /* IPv4 and UDP */
 #define SYN_BYTES   60

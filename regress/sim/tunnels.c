@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 #include "regress/sim/underlay.h"
 
 #define REKEY_TIMEOUT	  (5 * SEC)

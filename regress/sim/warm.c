@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/sim/sim_int.h"
 
 static size_t

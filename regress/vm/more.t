@@ -12,4 +12,4 @@ export WESHER_TEST_REQUESTS=$((${WESHER_TEST_REQUESTS:-100000} / 5))
 
 # shellcheck disable=SC2086
 exec regress/vm/run -t $((${LIMIT:-600} * 4)) -m 1536 -j 4 \
-    $scenarios regress/priv/start build/unit/priv/routing
+    $scenarios regress/priv/start build/unit/policy/routing

@@ -10,4 +10,4 @@ scenarios=$(regress/lib/scenarios vm-check vm-more vm-long |
     grep -E '^-$|/(routes|rules)/' | grep -v /default-deny) || exit 1
 # shellcheck disable=SC2086
 exec regress/vm/run -k bullseye -t $((${LIMIT:-600} * 4)) -m 1536 -j 4 \
-    $scenarios build/unit/priv/routing
+    $scenarios build/unit/policy/routing

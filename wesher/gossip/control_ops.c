@@ -9,9 +9,9 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/lib/lib.h"
-#include "wesher/net/net.h"
-#include "wesher/report/report.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/report/report.h"
 
 static struct control_ops ops;
 

@@ -22,15 +22,15 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
-#include "wesher/children/children.h"
-#include "wesher/fallback/fallback.h"
+#include "wesher/gossip/children/children.h"
+#include "wesher/subprocesses/fallback/fallback.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/lib/lib.h"
-#include "wesher/net/net.h"
-#include "wesher/proto/proto.h"
-#include "wesher/relay/relay.h"
-#include "wesher/report/report.h"
-#include "wesher/state/state.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/subprocesses/relay/relay.h"
+#include "wesher/gossip/report/report.h"
+#include "wesher/shared/state/state.h"
 
 #define TIMER_OFF INT64_MIN
 

@@ -8,9 +8,9 @@
 
 #include "common/values/values.h"
 #include "wesher/gossip/gossip.h"
-#include "wesher/mesh/mesh.h"
-#include "wesher/net/net.h"
-#include "wesher/state/state.h"
+#include "wesher/gossip/mesh/mesh.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/shared/state/state.h"
 
 struct filter;
 

@@ -30,7 +30,7 @@
 #include "common/sandbox/sandbox.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/lib/lib.h"
+#include "wesher/shared/lib/lib.h"
 
 /*
  * The system calls that the gossip process may make; any other kills it. The

@@ -17,8 +17,8 @@
 
 #include "common/log.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/lib/lib.h"
-#include "wesher/state/state.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/shared/state/state.h"
 
 #define KEY_TEXT_SIZE BASE64_SIZE(CLUSTER_KEY_LEN)
 

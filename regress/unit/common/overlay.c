@@ -17,7 +17,7 @@
 #include <jansson.h>
 
 #include "common/values/values.h"
-#include "wesher/addr/addr_int.h"
+#include "wesher/gossip/addr/addr_int.h"
 
 static const char *
 str(const json_t *o, const char *key)

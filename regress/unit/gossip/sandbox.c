@@ -37,8 +37,8 @@
 #include "common/sandbox/sandbox.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/proto/proto.h"
-#include "wesher/state/state_int.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/shared/state/state_int.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/other_libc.h"
 
@@ -591,7 +591,7 @@ try_fastopen_many(void)
 	return sendmmsg(stream(), &m, 1, MSG_FASTOPEN);
 }
 
-/* Send and receive packets as wesher/net/udp.c does. */
+/* Send and receive packets as wesher/gossip/net/udp.c does. */
 static long
 try_packets(void)
 {

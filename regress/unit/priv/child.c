@@ -27,8 +27,8 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
-#include "priv/priv.h"
-#include "wesher/launch/launch_int.h"
+#include "wesher/policy/policy.h"
+#include "wesher/command/launch/launch_int.h"
 
 #define UID 12345
 

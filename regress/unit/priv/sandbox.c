@@ -18,7 +18,7 @@
 
 #include "common/boundary/boundary.h"
 #include "common/sandbox/sandbox.h"
-#include "wesher/launch/launch_int.h"
+#include "wesher/command/launch/launch_int.h"
 #include "regress/unit/priv/sandbox_try.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/other_libc.h"

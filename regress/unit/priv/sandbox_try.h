@@ -34,8 +34,8 @@
 #include "common/sandbox/sandbox.h"
 #include "common/sys/sys.h"
 #include "priv/hosts/hosts.h"
-#include "priv/priv.h"
-#include "wesher/launch/launch_int.h"
+#include "wesher/policy/policy.h"
+#include "wesher/command/launch/launch_int.h"
 
 /* The tests make these before they enter the sandbox. */
 static char top[32], etc_path[64];

@@ -2,7 +2,7 @@
 #define REGRESS_UNIT_RIG_ADMINISTRATOR_H
 
 /* What the administrator signs for the mesh of replies.h: admissions and access rules. */
-#include "wesher/compiler/compiler.h"
+#include "wesher/command/compiler/compiler.h"
 #include "regress/unit/rig/replies.h"
 
 #include "regress/unit/rig/records.h"

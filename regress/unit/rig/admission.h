@@ -11,8 +11,8 @@
 #include "regress/sim/host_int.h"
 #include "regress/sim/peek.h"
 #include "regress/unit/rig/records.h"
-#include "wesher/state/state_int.h"
-#include "wesher/trust/trust_int.h"
+#include "wesher/shared/state/state_int.h"
+#include "wesher/gossip/trust/trust_int.h"
 
 /* NAMESAKE has the name of WEB, and CAPITAL_WEB and CAPITAL_DB differ in letter case. */
 enum { ADMIN, DB, APP, WEB, NAMESAKE, LATE, CAPITAL_WEB, CAPITAL_DB, HOSTS };

@@ -16,7 +16,7 @@
 #include <sodium.h>
 
 #include "priv/kernel/kernel.h"
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 #include "regress/lib/tables.h"
 
 #define FK_MAX 17000

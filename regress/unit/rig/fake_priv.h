@@ -1,7 +1,7 @@
 #ifndef REGRESS_UNIT_RIG_FAKE_PRIV_H
 #define REGRESS_UNIT_RIG_FAKE_PRIV_H
 
-#include "priv/priv.h"
+#include "wesher/policy/policy.h"
 #include "regress/unit/rig/fake_kernel.h"
 
 /* wesher-priv without a socket, above the kernel of fake_kernel.h. Include cmocka first. */

@@ -17,8 +17,8 @@
 #include <cmocka.h>
 
 #include "common/values/values.h"
-#include "priv/priv.h"
-#include "wesher/proto/proto.h"
+#include "wesher/policy/policy.h"
+#include "wesher/gossip/proto/proto.h"
 #include "regress/sim/host_int.h"
 
 #define ACTORS	  8

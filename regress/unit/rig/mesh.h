@@ -26,14 +26,14 @@
 #include "common/sys/sys.h"
 #include "common/values/values.h"
 #include "wesher/gossip/gossip.h"
-#include "wesher/lib/lib.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/net/net.h"
-#include "wesher/proto/proto.h"
-#include "wesher/relay/relay.h"
-#include "wesher/report/report.h"
-#include "wesher/state/state.h"
-#include "wesher/trust/trust.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/mesh/mesh_int.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/proto/proto.h"
+#include "wesher/subprocesses/relay/relay.h"
+#include "wesher/gossip/report/report.h"
+#include "wesher/shared/state/state.h"
+#include "wesher/gossip/trust/trust.h"
 
 #define ASKED_MAX 262144
 
@@ -432,7 +432,7 @@ on_line(enum log_level level, const char *tag, const char *line)
 
 static uint64_t random_state;
 
-/* Replaces wesher/lib/random.c, so that each test has the same times in every
+/* Replaces wesher/shared/lib/random.c, so that each test has the same times in every
  * run. This is SplitMix64. */
 uint32_t
 random_u32(void)

@@ -6,7 +6,7 @@
  * others reach it, and its router, which lets their calls in or not.
  */
 #include "regress/unit/rig/mesh.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/gossip/mesh/mesh_int.h"
 
 #define F_BEHIND_NAT \
 	0x01 /* the flag of members that are behind NAT themselves */

@@ -29,8 +29,8 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "wesher/net/net.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/proto/proto.h"
 
 #define WAIT_MS 5000
 

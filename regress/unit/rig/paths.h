@@ -7,7 +7,7 @@
  * test says where a member can be reached, and reads what was sent and shown.
  */
 #include "regress/unit/rig/peers.h"
-#include "wesher/proto/proto.h"
+#include "wesher/gossip/proto/proto.h"
 
 #define MS	       US_PER_MS
 #define S	       US_PER_S

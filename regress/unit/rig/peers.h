@@ -19,8 +19,8 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "common/values/values.h"
-#include "wesher/peers/peers_int.h"
-#include "wesher/swim/swim.h"
+#include "wesher/gossip/peers/peers_int.h"
+#include "wesher/gossip/swim/swim.h"
 
 #define WALL 1000 /* the wall clock at the start */
 

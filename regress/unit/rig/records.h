@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/sign/sign_int.h"
+#include "wesher/command/sign/sign_int.h"
 
 #define EXPULSION(n) ((uint64_t)(n) << 32)
 

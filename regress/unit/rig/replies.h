@@ -8,7 +8,7 @@
  */
 #include <sys/param.h>
 
-#include "wesher/net/net.h"
+#include "wesher/gossip/net/net.h"
 
 /* mesh.h notes only a part of each request, so priv_request() below comes before it. */
 uint32_t note_request(union priv_msg *m, enum priv_type type);

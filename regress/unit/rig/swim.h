@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/swim/swim_int.h"
+#include "wesher/gossip/swim/swim_int.h"
 #include "regress/lib/swim_defaults.h"
 
 #define RIG_MSGS   4096

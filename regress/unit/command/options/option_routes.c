@@ -1,0 +1,153 @@
+/* The options about routes: what is taken, and the line that refuses a wrong value. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "wesher/command/cli/cli.h"
+#include "wesher/command/options/options.h"
+
+static struct conf c;
+static struct options o;
+static char err[OPT_LINE];
+
+/* The words of a command line; one with WESHER_ is a variable. */
+static int
+parse(const char *line)
+{
+	static char text[32768];
+	char *argv[16] = {"wesher"}, *envp[4] = {0}, *word, *rest = text;
+	int argc = 1, envc = 0;
+
+	strlcpy(text, line, sizeof(text));
+	while ((word = strsep(&rest, " ")) != NULL)
+		*(strncmp(word, "WESHER_", 7) == 0 ? &envp[envc++]
+						   : &argv[argc++]) = word;
+	return options_parse(argc, argv, envp, &c, &o, err, sizeof(err));
+}
+
+static void
+test_taken(void **state)
+{
+	char buf[IPNET_STRLEN];
+
+	(void)state;
+	assert_int_equal(parse("--accept-routes a=192.168.1.0/24,,10.9.0.0/16 "
+			       "--accept-routes a=192.168.1.0/24,b=192.0.2.7 "
+			       "WESHER_EXIT_NODE=vps,vps2 --dns 192.0.2.53"),
+	    0);
+	assert_int_equal(c.ranges.n, 5);
+	assert_string_equal(c.ranges.v[1].from, "");
+	assert_string_equal(ipnet_str(&c.ranges.v[2].net, buf), "192.0.2.7/32");
+	assert_string_equal(c.ranges.v[4].from, "vps2");
+	assert_true(c.ranges.uses_exit_node && o.nwarn == 0);
+	assert_int_equal(parse("--advertise-exit-node --dns 127.0.0.1"), 0);
+	assert_int_equal(parse("--exit-node vps"), 0);
+	assert_int_equal(o.nwarn, 0);
+	assert_int_equal(parse("--exit-node vps --dns none"), 0);
+	assert_non_null(strstr(o.warn[0], "--dns"));
+	assert_int_equal(
+	    parse(
+		"--advertise-routes "
+		"172.29.1.1=192.168.1.1,192.168.1.0/24,172.29.1.1=192.168.1.1"),
+	    0);
+	assert_true(c.ranges.nadvertised == 2 && c.ranges.nmapped == 1);
+	assert_string_equal(
+	    ipnet_str(real_network(&c.ranges, c.ranges.advertised), buf),
+	    "192.168.1.1/32");
+	assert_int_equal(parse("device add phone --full-tunnel"), 0);
+	assert_string_equal(o.name, "phone");
+}
+
+static void
+test_refused(void **state)
+{
+	static const char *const lines[][2] = {
+	    {"--accept-routes 192.168.0.0/24,a=192.168.75.1/24",
+		"--accept-routes a=192.168.75.1/24: it has host bits; its "
+		"network "
+		"is 192.168.75.0/24"},
+	    {"WESHER_ADVERTISE_ROUTES=lan",
+		"WESHER_ADVERTISE_ROUTES=lan: expected"},
+	    {"--advertise-routes 0.0.0.0/0", "--advertise-exit-node"},
+	    {"--advertise-routes 192.168.1.0/33", "192.168.1.0/33: expected"},
+	    {"--advertise-routes 128.0.0.0/2", "128.0.0.0/2: it is shorter"},
+	    {"--advertise-routes 127.0.0.0/8", "not unicast"},
+	    {"--accept-routes 10.0.0.0/8", "10.0.0.0/8: give a network that"},
+	    {"--overlay-net fd00::/64 --accept-routes a=192.0.2.0/24",
+		"a=192.0.2.0/24: a tunnel carries only"},
+	    {"--accept-routes fd00::/8", "overlap the overlay network fd77:"},
+	    {"--advertise-routes fe80::/64", "link-local"},
+	    {"--accept-routes =192.168.1.0/24", "a member's name"},
+	    {"--accept-routes true", "expected a network"},
+	    {"--exit-node 10.1.2.3",
+		"--exit-node 10.1.2.3: expected a member's"},
+	    {"--exit-node a --advertise-exit-node", "cannot be used with"},
+	    {"--exit-node a --overlay-net fd00::/64", "needs an IPv4"},
+	    {"--exit-node a --dns 2001:db8::53", "--dns 2001:db8::53: "},
+	    {"--exit-node a --dns 127.0.0.53", "--dns 127.0.0.53: expected"},
+	    {"--dns 192.0.2.53", "only be used with --exit-node or --gateway"},
+	    {"--no-snat", "only be used with --advertise-routes"},
+	    {"--advertise-routes 172.29.1.0/24=192.168.0.0/16",
+		"same family and length"},
+	    {"--advertise-routes 172.29.1.0/24=", "expected a network"},
+	    {"--advertise-routes 172.29.1.0/24=127.0.0.0/24", "not unicast"},
+	    {"--advertise-routes 172.29.1.1=192.168.1.1 --no-snat",
+		"with a mapped network"},
+	    {"--advertise-routes 172.29.1.1=192.168.1.1,172.29.0.0/16",
+		"overlaps 172.29.1.1/32"},
+	    {"--advertise-routes 172.29.1.1,172.29.1.1=192.168.1.1",
+		"overlaps 172.29.1.1/32"},
+	    {"--trust-iface *", "like br-*"},
+	    {"--trust-iface br*0", "like br-*"},
+	    {"device add", "device add: missing NAME"},
+	    {"device add my/phone", "device my/phone: expected a host name"},
+	    {"device add a b", "b: unexpected argument"},
+	    {"device add a --endpoint a:b", "--endpoint a:b: expected"}};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		assert_int_equal(parse(lines[i][0]), -1);
+		if (strstr(err, lines[i][1]) == NULL)
+			fail_msg("%s: %s", lines[i][0], err);
+	}
+}
+
+static int
+parse_many(const char *option, unsigned n)
+{
+	static char line[32768];
+	size_t len = (size_t)snprintf(line, sizeof(line), "%s ", option);
+
+	while (n-- > 0)
+		len += (size_t)snprintf(line + len, sizeof(line) - len,
+		    "11.%u.%u.0/24,", n / 256, n % 256);
+	return parse(line);
+}
+
+static void
+test_limits(void **state)
+{
+	(void)state;
+	assert_int_equal(parse_many("--accept-routes", ACCEPTED_MAX), 0);
+	assert_int_equal(parse_many("--accept-routes", ACCEPTED_MAX + 1), -1);
+	assert_non_null(strstr(err, "more than 64"));
+	assert_int_equal(parse_many("--advertise-routes", ADVERTISED_MAX), 0);
+	assert_int_equal(
+	    parse_many("--advertise-routes", ADVERTISED_MAX + 1), -1);
+	assert_non_null(strstr(err, "more than 1,024"));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_taken),
+	    cmocka_unit_test(test_refused), cmocka_unit_test(test_limits)};
+
+	return cmocka_run_group_tests_name("option_ranges", tests, NULL, NULL);
+}

@@ -1,0 +1,331 @@
+/* What the administrator's key signs when the snapshot lies, or a clock is wrong. */
+#include "regress/unit/rig/records.h"
+
+#include <sys/mman.h>
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/sign/sign_int.h"
+
+enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
+
+static struct snapshot *snapshot;
+static struct signing_plan p;
+static struct ledger ledger;
+
+static int
+setup(void **state)
+{
+	(void)state;
+	assert_int_equal(ledger_load(&ledger, memfd_create("ledger", 0)), 0);
+	snapshot = snapshot_new();
+	snapshot->mesh[0] = 1;
+	p = (struct signing_plan){.snapshot = snapshot,
+	    .ledger = &ledger,
+	    .trusted = admins_of(ADMIN),
+	    .now = 2000};
+	memcpy(p.signer, key_of(ADMIN).pub, ADMIN_KEY_LEN);
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	(void)state;
+	plan_clear(&p);
+	free(snapshot);
+	close(ledger.fd);
+	return 0;
+}
+
+static void
+lists(struct record r)
+{
+	const bool is_host = r.sig.kind == RECORD_V1_ADMISSION ||
+			     r.sig.kind == RECORD_BY_TICKET;
+
+	assert_true(snapshot_add(snapshot, &r, is_host, is_host));
+}
+
+static void
+root_saw(struct record r)
+{
+	assert_int_equal(ledger_store(&ledger, &p.trusted, &r), 0);
+}
+
+static int
+admits_db(void)
+{
+	const struct identity id = host_of(HOST);
+
+	return plan_admit(&p, "db", &id);
+}
+
+static void
+numbers_follow_the_last_record(void **state)
+{
+	(void)state;
+	lists(
+	    record_by(ADMIN, RECORD_ADMISSION, "db", OTHER, EXPULSION(2) + 3));
+	assert_int_equal(admits_db(), 0);
+	assert_int_equal(plan_expel(&p, "db"), 0);
+	assert_int_equal(plan_expel(&p, "web"), 0);
+	assert_int_equal(p.records[0].sig.number, EXPULSION(2) + 4);
+	assert_int_equal(p.records[1].sig.number, EXPULSION(3));
+	assert_int_equal(p.records[1].subject.wireguard[0], OTHER);
+	assert_int_equal(p.records[2].sig.number, EXPULSION(1));
+}
+
+/* Else a host could keep an admission for the time after its expulsion. */
+static void
+invented_expulsions_are_refused(void **state)
+{
+	struct record r = record_by(
+	    ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(9));
+
+	(void)state;
+	lists(signed_by(THIEF, r));
+	assert_int_equal(admits_db(), -1);
+	r.mesh[0] = 2;
+	snapshot->entry[0].record = signed_by(ADMIN, r);
+	assert_int_equal(admits_db(), -1);
+	assert_int_equal(p.nrecords, 0);
+}
+
+/* Else `wesher invite` on an expelled host would admit that host again. */
+static void
+a_withheld_expulsion_counts(void **state)
+{
+	(void)state;
+	assert_false(plan_is_expelled(&p, "db"));
+	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1));
+	root_saw(record_by(ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1)));
+	assert_true(plan_is_expelled(&p, "db"));
+	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, EXPULSION(1) + 1));
+	assert_false(plan_is_expelled(&p, "db"));
+}
+
+static void
+an_ended_ticket_is_not_revived(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_TICKET, "web-*", TICKET, 5));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
+	root_saw(record_by(ADMIN, RECORD_TICKET_END, "web-*", TICKET, 5));
+	assert_int_equal(plan_end_ticket(&p, "web-*", true), -1);
+	assert_int_equal(p.nrecords, 0);
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	assert_int_equal(p.nrecords, 3);
+	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);
+	assert_int_equal(p.records[0].sig.number, 5);
+	assert_memory_equal(
+	    p.records[0].subject.signing, key_of(TICKET).pub, SIGNING_KEY_LEN);
+}
+
+static void
+an_expelled_host_is_not_kept(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_TICKET, "web-*", TICKET, 5));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-DB", HOST, 0));
+	root_saw(record_by(ADMIN, RECORD_ADMISSION, "web-db", OTHER, 1));
+	root_saw(
+	    record_by(ADMIN, RECORD_EXPULSION, "web-1", HOST, EXPULSION(1)));
+	assert_int_equal(plan_end_ticket(&p, "web-*", true), 0);
+	assert_int_equal(p.nrecords, 1);
+	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);
+}
+
+/* The expulsions end with the retired key, and a ticket or version 1 signatures would count. */
+static void
+a_successor_signs_withheld_expulsions(void **state)
+{
+	size_t i;
+
+	(void)state;
+	snapshot->uses_v1 = true;
+	lists(record_by(ADMIN, RECORD_V1_ADMISSION, "a", HOST, 0));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "b", HOST, 0));
+	lists(record_by(ADMIN, RECORD_V1_ADMISSION, "c", HOST, 0));
+	root_saw(record_by(ADMIN, RECORD_EXPULSION, "a", HOST, EXPULSION(2)));
+	root_saw(record_by(ADMIN, RECORD_EXPULSION, "b", HOST, EXPULSION(2)));
+	root_saw(record_by(ADMIN, RECORD_ADMISSION, "c", OTHER, 2));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(p.records[i].sig.kind, RECORD_EXPULSION);
+		assert_int_equal(p.records[i].sig.number, EXPULSION(2));
+	}
+	assert_int_equal(p.records[2].sig.kind, RECORD_UPGRADE);
+}
+
+/* Version 1 signatures name no mesh, so they count in a different one. */
+static void
+a_withheld_id_is_refused(void **state)
+{
+	static struct ledger l = {.head.mesh = {1}};
+
+	(void)state;
+	snapshot_clear(snapshot);
+	assert_int_equal(snapshot_check(snapshot, &l), 0);
+	l.head.v1_ended = true;
+	assert_int_equal(snapshot_check(snapshot, &l), 1);
+	snapshot->mesh[0] = 1;
+	assert_int_equal(snapshot_check(snapshot, &l), 0);
+}
+
+/* The key that signed the last admission is lost. */
+static void
+a_different_key_admits_again(void **state)
+{
+	(void)state;
+	lists(record_by(THIEF, RECORD_ADMISSION, "db", HOST, 2));
+	assert_int_equal(admits_db(), 0);
+	assert_int_equal(p.records[0].sig.number, 3);
+}
+
+static void
+a_twin_is_later_than_a_clock_that_was_ahead(void **state)
+{
+	struct record r = record_by(ADMIN, RECORD_V1_ADMISSION, "db", HOST, 0);
+
+	(void)state;
+	snapshot->uses_v1 = true;
+	r.sig.time = 9000;
+	lists(signed_by(ADMIN, r));
+	r.sig.time = 99000;
+	lists(signed_by(THIEF, r));
+	assert_int_equal(plan_expel(&p, "db"), 0);
+	assert_true(p.records[0].sig.has_v1_sig);
+	assert_int_equal(p.records[0].sig.time, 9001);
+}
+
+static void
+an_upgrade_restates_what_counts(void **state)
+{
+	(void)state;
+	snapshot->uses_v1 = true;
+	lists(record_by(ADMIN, RECORD_V1_ADMISSION, "a", HOST, 0));
+	lists(record_by(THIEF, RECORD_V1_ADMISSION, "b", HOST, 0));
+	lists(record_by(ADMIN, RECORD_V1_ADMISSION, "c", HOST, 0));
+	lists(record_by(ADMIN, RECORD_V1_EXPULSION, "c", HOST, 0));
+	assert_int_equal(plan_upgrade(&p, NULL), 0);
+	assert_int_equal(p.nrecords, 3);
+	assert_string_equal(p.records[0].name, "a");
+	assert_int_equal(p.records[0].sig.kind, RECORD_ADMISSION);
+	assert_string_equal(p.records[1].name, "c");
+	assert_int_equal(p.records[1].sig.kind, RECORD_EXPULSION);
+	assert_int_equal(p.records[2].sig.kind, RECORD_UPGRADE);
+}
+
+static void
+a_successor_signs_nothing_invented(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_ADMISSION, "a", HOST, 1));
+	lists(record_by(THIEF, RECORD_ADMISSION, "b", HOST, 1));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), -1);
+}
+
+static void
+keep_admits_only_hosts_of_the_ticket(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_TICKET, "web-*", TICKET, 5));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
+	lists(record_by(THIEF, RECORD_BY_TICKET, "web-2", HOST, 0));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "db", HOST, 0));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-3", HOST, 0));
+	lists(record_by(ADMIN, RECORD_EXPULSION, "web-3", HOST, EXPULSION(1)));
+	assert_int_equal(plan_end_ticket(&p, "web-*", true), 0);
+	assert_int_equal(p.nrecords, 2);
+	assert_string_equal(p.records[0].name, "web-1");
+	assert_int_equal(p.records[1].sig.kind, RECORD_TICKET_END);
+}
+
+/* An older release's request has only its first line. */
+static void
+requests_of_several_hosts(void **state)
+{
+	struct request q = {.has_host = true,
+	    .id = host_of(HOST),
+	    .name = "db",
+	    .snapshot = snapshot};
+	char *text, *rest;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+
+	(void)state;
+	lists(record_by(ADMIN, RECORD_ADMISSION, "db", OTHER, 1));
+	request_write(&q, false, out);
+	fputs("\r\n# the next one\r\n", out);
+	snapshot_clear(snapshot);
+	request_write(&q, false, out);
+	request_write(&q, false, out);
+	fclose(out);
+	rest = text;
+	assert_int_equal(request_read(&rest, &q), 1);
+	assert_true(
+	    q.has_host && snapshot_has_mesh(snapshot) && snapshot->n == 1);
+	assert_int_equal(request_read(&rest, &q), 1);
+	assert_true(q.has_host && !snapshot_has_mesh(snapshot));
+	assert_int_equal(request_read(&rest, &q), 1);
+	assert_int_equal(request_read(&rest, &q), 0);
+	free(text);
+}
+
+/* Otherwise a thief could make a later replacement expel a host that was invited since. */
+static void
+a_host_just_beyond_the_limit_stays(void **state)
+{
+	(void)state;
+	lists(record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, RECORD_SEQUENCE_MAX + 1));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	assert_int_equal(p.records[0].sig.kind, RECORD_ADMISSION);
+	assert_int_equal(p.records[0].sig.number, EXPULSION(1) + 1);
+}
+
+/* The record of a different administrator stays, so a lower number would be refused. */
+static void
+a_successor_restarts_only_the_retired_keys_numbers(void **state)
+{
+	(void)state;
+	memcpy(p.trusted.key[p.trusted.n++], key_of(OTHER).pub, ADMIN_KEY_LEN);
+	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, UINT32_MAX));
+	lists(record_by(OTHER, RECORD_ADMISSION, "web", HOST, UINT64_MAX));
+	lists(record_by(OTHER, RECORD_UPGRADE, "", 0, UINT32_MAX));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	assert_int_equal(p.nrecords, 3);
+	assert_string_equal(p.records[0].name, "db");
+	assert_int_equal(p.records[0].sig.kind, RECORD_EXPULSION);
+	assert_int_equal(p.records[0].sig.number, EXPULSION(1));
+	assert_int_equal(p.records[1].sig.number, UINT32_MAX + 1ULL);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {T(numbers_follow_the_last_record),
+	    T(invented_expulsions_are_refused), T(a_withheld_expulsion_counts),
+	    T(an_ended_ticket_is_not_revived), T(an_expelled_host_is_not_kept),
+	    T(a_successor_signs_withheld_expulsions),
+	    T(a_withheld_id_is_refused), T(a_different_key_admits_again),
+	    T(a_twin_is_later_than_a_clock_that_was_ahead),
+	    T(an_upgrade_restates_what_counts),
+	    T(a_successor_signs_nothing_invented),
+	    T(keep_admits_only_hosts_of_the_ticket),
+	    T(a_successor_restarts_only_the_retired_keys_numbers),
+	    T(a_host_just_beyond_the_limit_stays),
+	    T(requests_of_several_hosts)};
+
+	if (sodium_init() == -1)
+		return 1;
+	log_init(LOG_D_SINK, LOG_L_DEBUG, "test", -1);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

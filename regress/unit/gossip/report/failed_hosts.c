@@ -1,0 +1,177 @@
+/* What whole daemons in the simulator report about failed hosts, admission and tickets. */
+#include "regress/sim/admin.h"
+#include "regress/unit/rig/admission.h"
+#include "wesher/gossip/report/report.h"
+
+#define REMEMBERED_FOR 3600
+
+/* The simulator has no sockets and no sandbox to report on. */
+static const struct net_counters *
+no_counters(void)
+{
+	static const struct net_counters none;
+
+	return &none;
+}
+
+static const struct layers *
+no_layers(void)
+{
+	static const struct layers none;
+
+	return &none;
+}
+
+static struct mesh *
+reporting_mesh(unsigned i)
+{
+	struct mesh *m = mesh_of(i);
+
+	m->self.ops.net = no_counters;
+	m->self.ops.layers = no_layers;
+	return m;
+}
+
+static bool
+contains_and_free(char *text, const char *part)
+{
+	const bool found = strstr(text, part) != NULL;
+
+	free(text);
+	return found;
+}
+
+static bool
+metrics_have(unsigned i, const char *part)
+{
+	size_t len;
+
+	return contains_and_free(report_metrics(reporting_mesh(i), &len), part);
+}
+
+static bool
+status_has(const char *part)
+{
+	return contains_and_free(
+	    report_status(reporting_mesh(ADMIN), now_of(ADMIN)), part);
+}
+
+static void
+assert_listed(bool is_listed)
+{
+	assert_int_equal(
+	    status_has("\"web-1\",\"state\":\"failed\""), is_listed);
+	assert_int_equal(status_has("\"failed\":1"), is_listed);
+	assert_int_equal(
+	    metrics_have(ADMIN, "wesher_members{state=\"failed\"} 1"),
+	    is_listed);
+	assert_int_equal(
+	    metrics_have(ADMIN, "failed_seconds{member=\"web-1\"}"), is_listed);
+	assert_int_equal(
+	    contains_and_free(report_members(mesh_of(ADMIN), now_of(ADMIN)),
+		"\"web-1\",\"state\":\"away\""),
+	    is_listed);
+}
+
+static void
+restart_admin(void)
+{
+	restart_member(c, ADMIN);
+	run_for(c, 10 * SEC);
+}
+
+/* In a large mesh, most members have never answered this host. */
+static void
+web_fails(bool has_answered)
+{
+	conf_of(ADMIN)->forget_after = REMEMBERED_FOR;
+	restart_admin();
+	joins_by_ticket(WEB);
+	run_for(c, 30 * SEC);
+	crash_member(c, WEB);
+	host_reboot(c, WEB);
+	run_for(c, SEC);
+	find_member(trust_of(ADMIN), names[WEB])->answered = has_answered;
+	run_for(c, 900 * SEC);
+	assert_null(member_at(ADMIN, WEB));
+	assert_listed(true);
+	restart_admin();
+	assert_listed(true);
+	assert_int_equal(
+	    failed_find(mesh_of(ADMIN)->join.failed, names[WEB])->is_unverified,
+	    !has_answered);
+}
+
+static void
+a_failed_host_is_listed_until_forget(void **state)
+{
+	(void)state;
+	web_fails(true);
+	assert_true(mesh_forget(mesh_of(ADMIN), now_of(ADMIN), names[WEB],
+	    refusal, sizeof(refusal)));
+	assert_listed(false);
+}
+
+static void
+an_unverified_host_is_listed_until_its_time_is_up(void **state)
+{
+	(void)state;
+	web_fails(false);
+	run_for(c, REMEMBERED_FOR * SEC);
+	assert_listed(false);
+}
+
+static void
+keep_admits_a_failed_host(void **state)
+{
+	(void)state;
+	web_fails(true);
+	assert_true(host_end_ticket(c, ADMIN, &ticket, true));
+	run_for(c, 60 * SEC);
+	assert_listed(true);
+	start_member(c, WEB);
+	run_for(c, 60 * SEC);
+	assert_true(is_member(WEB));
+	assert_listed(false);
+}
+
+static void
+an_ended_ticket_takes_its_failed_hosts_along(void **state)
+{
+	(void)state;
+	web_fails(true);
+	assert_true(host_end_ticket(c, ADMIN, &ticket, false));
+	run_for(c, 10 * SEC);
+	assert_listed(false);
+}
+
+static void
+metrics_show_admission_and_tickets(void **state)
+{
+	char sample[64];
+
+	(void)state;
+	joins_by_ticket(WEB);
+	snprintf(sample, sizeof(sample), "names=\"*\"} %llu\n",
+	    (unsigned long long)ticket.record.sig.number);
+	assert_true(metrics_have(DB, sample));
+	assert_true(metrics_have(WEB, "\nwesher_admitted 1\n"));
+	assert_true(host_end_ticket(c, ADMIN, &ticket, false));
+	run_for(c, 120 * SEC);
+	assert_false(metrics_have(DB, sample));
+	assert_true(metrics_have(WEB, "\nwesher_admitted 0\n"));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(a_failed_host_is_listed_until_forget),
+	    TEST(an_unverified_host_is_listed_until_its_time_is_up),
+	    TEST(keep_admits_a_failed_host),
+	    TEST(an_ended_ticket_takes_its_failed_hosts_along),
+	    TEST(metrics_show_admission_and_tickets),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,867 @@
+/*
+ * A hostile gossip process against wesher-priv's rules for records. It has everything
+ * that was ever signed, in any mesh. It must get no key into the kernel without a valid
+ * chain, and must undo nothing that wesher-priv has seen, also over a restart.
+ */
+#include "regress/unit/rig/records.h"
+
+#include <sys/mman.h>
+#include <sys/param.h>
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "priv/kernel/kernel.h"
+#include "wesher/policy/policy.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/shared/rules/rules.h"
+/* This program has a kernel that can refuse some tables and take others. */
+#define nftables_load fk_nftables_load
+static int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
+#include "regress/unit/rig/fake_kernel.h"
+#undef nftables_load
+
+enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
+
+static struct policy pol;
+static struct wgkey wgkey = {.fd = -1};
+static struct priv *p;
+static char dir_path[32];
+static int dir;
+static bool refuses_rules; /* the kernel takes only a table without any */
+
+int
+nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
+{
+	struct nft n;
+	bool has_rules;
+
+	nft_init(&n, "test");
+	write(&n, arg);
+	has_rules = memmem(n.b, n.len, "signed_to_", 10) != NULL;
+	free(n.b);
+	return refuses_rules && has_rules ? -ENOMEM
+					  : fk_nftables_load(write, arg);
+}
+
+static int
+request(union priv_msg m, enum priv_type type)
+{
+	m.h.type = (uint16_t)type;
+	p->nout = 0;
+	p->env.now += 10;
+	assert_int_equal(dispatch_one(p, &m, priv_type_size(type)), 0);
+	apply_flush(p);
+	return p->nout == 0 ? 0 : p->out[p->outhead].result.error;
+}
+
+static void
+begin(void)
+{
+	const char *why;
+	bool created;
+
+	memset(&fk, 0, sizeof(fk));
+	refuses_rules = false;
+	assert_non_null(p = calloc(1, sizeof(*p)));
+	p->boundary = p->access.fd = -1;
+	p->env.pol = &pol;
+	p->env.now = 1000000;
+	p->wgkey = &wgkey;
+	p->changes = p->log_limit = (struct bucket){
+	    .rate = 1000, .burst = MAX_PEERS};
+	strcpy(p->name, "me");
+	assert_int_equal(expelled_load(&p->env.expelled,
+			     openat(dir, "expelled", O_RDWR | O_CREAT, 0600)),
+	    0);
+	assert_int_equal(ledger_open(&p->env.ledger, dir, "ledger", true), 0);
+	assert_int_equal(
+	    setup_link(&pol, &wgkey, &p->env.ifindex, &created, &why), 0);
+	assert_int_equal(request((union priv_msg){0}, PRIV_READY), 0);
+	assert_int_equal(
+	    request((union priv_msg){.self.attempt = 0}, PRIV_SELF), 0);
+}
+
+static void
+end(void)
+{
+	close(p->env.expelled.fd);
+	close(p->env.ledger.fd);
+	tables_clear(&p->env);
+	free(p);
+}
+
+static void
+restart(void)
+{
+	end();
+	begin();
+}
+
+static int
+passes(struct record r)
+{
+	return request((union priv_msg){.record.record = r}, PRIV_RECORD);
+}
+
+static int
+setup(void **state)
+{
+	(void)state;
+	strcpy(dir_path, "/tmp/wesher-trust.XXXXXX");
+	assert_non_null(mkdtemp(dir_path));
+	dir = open(dir_path, O_RDONLY | O_DIRECTORY);
+	pol = (struct policy){.interface = "wgtest",
+	    .wireguard_port = 51820,
+	    .mtu = 1420,
+	    .no_etc_hosts = true,
+	    .admins = admins_of(ADMIN)};
+	assert_int_equal(ipnet_parse("10.0.0.0/8", &pol.overlay), 0);
+	wgkey.priv = sodium_malloc(WG_KEY_LEN);
+	memset(wgkey.priv, 0x40, WG_KEY_LEN);
+	crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	begin();
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "me", OTHER, 1)), 0);
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	(void)state;
+	end();
+	unlinkat(dir, "expelled", 0);
+	unlinkat(dir, "ledger", 0);
+	unlinkat(dir, "ledger-trusted", 0);
+	close(dir);
+	sodium_free(wgkey.priv);
+	return rmdir(dir_path);
+}
+
+/* ticket may be NULL. */
+static union priv_msg
+peer_set(const struct record *r, const struct record *ticket)
+{
+	union priv_msg m = {.peer_set = {.namelen = (uint8_t)strlen(r->name),
+				.flags = PRIV_PEER_PASSIVE,
+				.chain.admission = r->sig}};
+	struct priv_peer_set *s = &m.peer_set;
+
+	memcpy(s->name, r->name, s->namelen);
+	memcpy(s->key, r->subject.wireguard, WG_KEY_LEN);
+	memcpy(s->signing_key, r->subject.signing, SIGNING_KEY_LEN);
+	if (r->sig.kind == RECORD_V1_ADMISSION)
+		memcpy(s->chain.admission.bytes, r->v1_sig, sizeof(r->v1_sig));
+	if (ticket != NULL) {
+		s->chain.ticket = ticket->sig;
+		strlcpy(s->chain.names, ticket->name, sizeof(s->chain.names));
+	}
+	return m;
+}
+
+static bool
+reaches_kernel(union priv_msg m)
+{
+	union priv_msg del = {.peer_del.key = {0}};
+	const int err = request(m, PRIV_PEER_SET);
+
+	assert_int_equal(fk.npeers, err == 0);
+	memcpy(del.peer_del.key, m.peer_set.key, WG_KEY_LEN);
+	if (err == 0)
+		assert_int_equal(request(del, PRIV_PEER_DEL), 0);
+	return err == 0;
+}
+
+static bool
+gets_tunnel(struct record r, const struct record *ticket)
+{
+	return reaches_kernel(peer_set(&r, ticket));
+}
+
+static void
+only_admissions_of_this_mesh(void **state)
+{
+	struct record r = record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	assert_true(gets_tunnel(r, NULL));
+	assert_false(gets_tunnel(signed_by(THIEF, r), NULL));
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1)),
+	    NULL));
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_V1_ADMISSION, "db", HOST, 0), NULL));
+	r.mesh[0] = 2;
+	r = signed_by(ADMIN, r);
+	assert_int_equal(passes(r), EXDEV);
+	restart();
+	assert_int_equal(passes(r), EXDEV);
+	assert_false(gets_tunnel(r, NULL));
+}
+
+static void
+flip_each_byte(const union priv_msg *good, size_t first, size_t len)
+{
+	union priv_msg m;
+	size_t i;
+
+	for (i = first; i < first + len; i++) {
+		m = *good;
+		((uint8_t *)&m)[i] ^= 1;
+		assert_false(reaches_kernel(m));
+	}
+}
+
+#define SET(field) offsetof(struct priv_peer_set, field)
+#define FLIP(m, field) \
+	flip_each_byte(m, SET(field), sizeof((m)->peer_set.field))
+
+static void
+every_byte_of_a_chain_counts(void **state)
+{
+	const struct record ticket = record_by(
+	    ADMIN, RECORD_TICKET, "web-*", TICKET, 5);
+	const struct record r = record_by(
+	    TICKET, RECORD_BY_TICKET, "web-1", HOST, 7);
+	const union priv_msg m = peer_set(&r, &ticket);
+
+	(void)state;
+	assert_true(reaches_kernel(m));
+	FLIP(&m, key);
+	FLIP(&m, signing_key);
+	flip_each_byte(&m, SET(name), strlen(r.name));
+	flip_each_byte(&m, SET(chain.names), strlen(ticket.name));
+	flip_each_byte(
+	    &m, SET(chain.admission), offsetof(struct signature, pad));
+	flip_each_byte(&m, SET(chain.ticket), offsetof(struct signature, pad));
+	FLIP(&m, chain.admission.signer);
+	FLIP(&m, chain.admission.bytes);
+	FLIP(&m, chain.ticket.signer);
+	FLIP(&m, chain.ticket.bytes);
+}
+
+static void
+tickets(void **state)
+{
+	const struct record ticket = record_by(
+				ADMIN, RECORD_TICKET, "web-*", TICKET, 5),
+			    own = signed_by(TICKET, ticket),
+			    ended = record_by(
+				ADMIN, RECORD_TICKET_END, "web-*", TICKET, 5);
+	const struct record web1 = record_by(
+				TICKET, RECORD_BY_TICKET, "web-1", HOST, 7),
+			    web2 = record_by(
+				TICKET, RECORD_BY_TICKET, "web-2", HOST, 7);
+
+	(void)state;
+	assert_false(gets_tunnel(
+	    record_by(TICKET, RECORD_BY_TICKET, "db", HOST, 7), &ticket));
+	assert_false(gets_tunnel(
+	    record_by(TICKET, RECORD_ADMISSION, "web-1", HOST, 1), &ticket));
+	assert_false(gets_tunnel(web1, &own));
+	assert_false(gets_tunnel(web1, &ended));
+	assert_int_equal(passes(record_by(ADMIN, RECORD_EXPULSION, "web-1",
+			     HOST, EXPULSION(1))),
+	    0);
+	assert_false(gets_tunnel(web1, &ticket));
+	assert_true(gets_tunnel(web2, &ticket));
+	assert_int_equal(passes(ended), 0);
+	restart();
+	assert_int_equal(passes(ticket), 0);
+	assert_false(gets_tunnel(web2, &ticket));
+}
+
+static void
+nothing_rolls_back(void **state)
+{
+	const struct record first = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST, 1),
+			    second = record_by(
+				ADMIN, RECORD_ADMISSION, "db", OTHER, 2),
+			    expulsion = record_by(ADMIN, RECORD_EXPULSION, "db",
+				OTHER, EXPULSION(1));
+
+	(void)state;
+	assert_int_equal(passes(second), 0);
+	assert_false(gets_tunnel(first, NULL));
+	assert_int_equal(request(peer_set(&second, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(passes(expulsion), 0);
+	assert_int_equal(fk.npeers, 0);
+	restart();
+	assert_int_equal(passes(second), 0);
+	assert_false(gets_tunnel(second, NULL));
+	/* Its signer did not know of the expulsion. */
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 9), NULL));
+	assert_true(gets_tunnel(
+	    record_by(ADMIN, RECORD_ADMISSION, "db", HOST, EXPULSION(1) + 1),
+	    NULL));
+}
+
+static void
+a_retired_key_has_no_effect(void **state)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_EXPULSION, "db", HOST, UINT64_MAX)),
+	    0);
+	assert_int_equal(
+	    passes(record_by(THIEF, RECORD_SUCCESSION, "", THIEF, 0)), EACCES);
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", NEXT_ADMIN, 0)), 0);
+	restart();
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", THIEF, 0)), EACCES);
+	assert_int_equal(
+	    passes(record_by(NEXT_ADMIN, RECORD_SUCCESSION, "", ADMIN, 0)),
+	    EACCES);
+	assert_false(gets_tunnel(r, NULL));
+	assert_false(gets_tunnel(signed_by(THIEF, r), NULL));
+	assert_true(gets_tunnel(signed_by(NEXT_ADMIN, r), NULL));
+}
+
+static void
+warn_keeps_expelled_names_out(void **state)
+{
+	const struct record r = record_by(ADMIN, RECORD_NONE, "db", HOST, 0);
+
+	(void)state;
+	pol.only_warn = true;
+	assert_true(gets_tunnel(r, NULL));
+	assert_int_equal(passes(record_by(ADMIN, RECORD_EXPULSION, "db", HOST,
+			     EXPULSION(1))),
+	    0);
+	assert_false(gets_tunnel(r, NULL));
+}
+
+/* A thief of the key may fill the file. That must end with the key's replacement. */
+static void
+a_full_ledger(void **state)
+{
+	struct ledger *l = &p->env.ledger;
+	const struct record expulsion = record_by(
+	    ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1));
+	size_t i;
+
+	(void)state;
+	l->head.nentries[0] = RECORDS_MAX >> 8;
+	l->head.nentries[1] = RECORDS_MAX & 0xff;
+	l->head.nreserve[0] = (RECORDS_RESERVE - 1) >> 8;
+	l->head.nreserve[1] = (RECORDS_RESERVE - 1) & 0xff;
+	assert_int_equal(passes(record_by(ADMIN, RECORD_EXPULSION, "app", HOST,
+			     EXPULSION(1))),
+	    0);
+	restart();
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_ADMISSION, "app", HOST, 1), NULL));
+	l = &p->env.ledger; /* The restart has moved it. */
+	/* Release 1.0.0 takes a greater number for damage. */
+	assert_int_equal(
+	    l->head.nentries[0] << 8 | l->head.nentries[1], RECORDS_MAX);
+	for (i = 1; i < LEDGER_ENTRIES; i++)
+		l->entry[i] = l->entry[0];
+	assert_int_equal(passes(expulsion), ENOSPC);
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", NEXT_ADMIN, 0)), 0);
+	assert_int_equal(passes(signed_by(NEXT_ADMIN, expulsion)), 0);
+	restart();
+	assert_false(gets_tunnel(
+	    record_by(NEXT_ADMIN, RECORD_ADMISSION, "db", HOST, 1), NULL));
+}
+
+static void
+a_damaged_ledger_is_refused(void **state)
+{
+	static struct ledger l;
+
+	(void)state;
+	assert_int_equal(pwrite(p->env.ledger.fd, "x", 1, 0), 1);
+	assert_int_equal(ledger_open(&l, dir, "ledger", false), -EBADMSG);
+}
+
+/* How many successions root's commands take from the file. */
+static unsigned
+successions_for_root(void)
+{
+	static struct ledger l;
+
+	assert_int_equal(ledger_open(&l, dir, "ledger", false), 0);
+	return l.head.nretired;
+}
+
+static void
+write_unsigned_succession(uint8_t from, uint8_t to)
+{
+	struct ledger_head *h = &p->env.ledger.head;
+
+	memcpy(h->retired[h->nretired].key, key_of(from).pub, ADMIN_KEY_LEN);
+	memcpy(
+	    h->retired[h->nretired++].successor, key_of(to).pub, ADMIN_KEY_LEN);
+	assert_int_equal(ledger_save_head(&p->env.ledger), 0);
+}
+
+static void
+root_takes_no_succession_on_trust(void **state)
+{
+	const struct record real = record_by(
+	    NEXT_ADMIN, RECORD_SUCCESSION, "", OTHER, 0);
+
+	(void)state;
+	/* The ledger of 1.0.0, which only root could write. */
+	write_unsigned_succession(ADMIN, NEXT_ADMIN);
+	assert_int_equal(unlinkat(dir, "ledger-trusted", 0), 0);
+	restart();
+	assert_int_equal(successions_for_root(), 1);
+
+	write_unsigned_succession(NEXT_ADMIN, THIEF);
+	assert_int_equal(successions_for_root(), 1);
+	restart();
+	assert_int_equal(passes(real), 0);
+	assert_int_equal(successions_for_root(), 2);
+	p->env.ledger.head.nretired--;
+	write_unsigned_succession(NEXT_ADMIN, THIEF);
+	assert_int_equal(successions_for_root(), 1);
+	p->env.ledger.head.nretired = 0;
+	write_unsigned_succession(ADMIN, THIEF);
+	assert_int_equal(successions_for_root(), 0);
+}
+
+/* Signed rules of several parts. */
+struct signed_document {
+	uint8_t b[2000];
+	size_t len;
+};
+
+static struct signed_document
+rules_by(uint8_t signer, unsigned version, const char *more)
+{
+	struct signed_document d;
+	char text[1200];
+	struct words w;
+	struct rules r;
+	uint8_t *b;
+
+	snprintf(text, sizeof(text), "version %u\npass from db to me\n#%900s",
+	    version, more);
+	assert_non_null(b = rules_compile(text, &r, &w));
+	rules_sign(b, &r, p->env.ledger.head.mesh, key_of(signer).secret);
+	memcpy(d.b, b, d.len = r.len);
+	free(b);
+	return d;
+}
+
+static int
+loads(struct signed_document d)
+{
+	union priv_msg m = {.rules = {.len = 0}};
+	struct priv_rules_part *part = &m.rules;
+	int err;
+
+	do {
+		part->offset += part->len;
+		part->len = (uint32_t)MIN(
+		    sizeof(part->b), d.len - part->offset);
+		memcpy(part->b, d.b + part->offset, part->len);
+	} while ((err = request(m, PRIV_RULES)) == 0 &&
+		 part->len == sizeof(part->b));
+	return err;
+}
+
+static void
+only_later_rules_of_this_mesh(void **state)
+{
+	const struct signed_document first = rules_by(ADMIN, 5, ""),
+				     v1_sig = rules_by(ADMIN, 5, "b");
+	struct signed_document d = rules_by(ADMIN, 6, "");
+	size_t i;
+
+	(void)state;
+	assert_int_equal(loads(first), 0);
+	assert_int_equal(loads(first), EALREADY);
+	assert_int_equal(loads(rules_by(ADMIN, 4, "")), EALREADY);
+	assert_int_equal(loads(rules_by(THIEF, 6, "")), EACCES);
+	(void)loads(v1_sig);
+	assert_true(loads(first) == EALREADY && loads(v1_sig) == EALREADY);
+	for (i = 0; i < d.len; i += 7) {
+		struct signed_document cut = d, changed = d;
+
+		cut.len = i;
+		changed.b[i] ^= 1;
+		assert_true(loads(cut) == EACCES && loads(changed) == EACCES);
+	}
+	p->env.ledger.head.mesh[0] ^= 1;
+	assert_int_equal(loads(d), EACCES);
+	p->env.ledger.head.mesh[0] ^= 1;
+	assert_int_equal(
+	    request((union priv_msg){.rules = {.offset = UINT32_MAX, .len = 2}},
+		PRIV_RULES),
+	    EINVAL);
+	assert_int_equal(p->env.rules[RULES_SIGNED].version, 5);
+	assert_true(rules_is_signed(&p->env.rules[RULES_SIGNED]));
+}
+
+static void
+retire_admin(void)
+{
+	struct record r = record_by(ADMIN, RECORD_SUCCESSION, "", HOST, 1);
+
+	memcpy(r.subject.signing, key_of(NEXT_ADMIN).pub, ADMIN_KEY_LEN);
+	assert_int_equal(passes(signed_by(ADMIN, r)), 0);
+}
+
+static void
+a_successor_ends_the_rules_of_a_thief(void **state)
+{
+	(void)state;
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), 0);
+	retire_admin();
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 2, "")), 0);
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), EKEYREVOKED);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), EALREADY);
+}
+
+/* A host that was off may get only the rules that a second administrator signed later. */
+static void
+any_administrator_ends_an_exhausted_version(void **state)
+{
+	(void)state;
+	memcpy(
+	    pol.admins.key[pol.admins.n++], key_of(OTHER).pub, ADMIN_KEY_LEN);
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), 0);
+	assert_int_equal(loads(rules_by(OTHER, 3, "")), EALREADY);
+	retire_admin();
+	assert_int_equal(loads(rules_by(OTHER, 3, "")), 0);
+}
+
+static bool
+slot_has(int fd, int slot, const struct signed_document *d)
+{
+	uint8_t b[sizeof(d->b)];
+
+	return pread(fd, b, d->len, RULES_SLOT(slot)) == (ssize_t)d->len &&
+	       memcmp(b, d->b, d->len) == 0;
+}
+
+/* A write must never go to the slot with the only saved rules. */
+static void
+rules_are_saved_when_the_disk_works_again(void **state)
+{
+	const struct signed_document first = rules_by(ADMIN, 1, ""),
+				     third = rules_by(ADMIN, 3, ""),
+				     fourth = rules_by(ADMIN, 4, "");
+	const int fd = memfd_create("rules", 0);
+
+	(void)state;
+	p->access.fd = fd;
+	assert_int_equal(loads(first), 0);
+	assert_true(slot_has(fd, 0, &first));
+	p->access.fd = -1;
+	assert_int_equal(loads(rules_by(ADMIN, 2, "")), 0);
+	p->access.fd = fd;
+	assert_int_equal(loads(third), 0);
+	assert_true(slot_has(fd, 1, &third));
+
+	p->access.fd = -1;
+	assert_int_equal(loads(fourth), 0);
+	p->access.fd = fd;
+	repair(p);
+	assert_false(slot_has(fd, 1, &third));
+	assert_true(slot_has(fd, 0, &fourth));
+	close(fd);
+}
+
+/* No key has the rights of the one that had its address before. */
+static void
+the_table_comes_between_two_keys(void **state)
+{
+	const struct record old = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST, 1),
+			    next = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST + 2, 2);
+	union priv_msg m = peer_set(&next, NULL);
+
+	(void)state;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	fk.table_error = -ENOMEM;
+	assert_int_equal(request(peer_set(&old, NULL), PRIV_PEER_SET), ENOLINK);
+	assert_int_equal(loads(rules_by(ADMIN, 2, "")), ENOMEM);
+	assert_true(fk.npeers == 0 && p->env.rules[RULES_SIGNED].version == 1);
+	fk.table_error = 0;
+	assert_int_equal(request(peer_set(&old, NULL), PRIV_PEER_SET), 0);
+	memcpy(m.peer_set.oldkey, old.subject.wireguard, WG_KEY_LEN);
+	memset(fk.log, 0, sizeof(fk.log));
+	assert_int_equal(request(m, PRIV_PEER_SET), 0);
+	assert_string_equal(fk.log, "wtwa");
+}
+
+/* Does a document grant the host with that record rights by its name? */
+static bool
+has_name_for(int document, const struct record *r)
+{
+	const struct peer *q = peers_by_key(
+	    &p->env.peers, r->subject.wireguard);
+
+	assert_non_null(q);
+	return policy_proven_name(&p->env, &p->env.rules[document], q) != NULL;
+}
+
+static struct record
+comes_by_ticket(const char *name, uint8_t host)
+{
+	const struct record ticket = record_by(
+				ADMIN, RECORD_TICKET, "*", TICKET, 5),
+			    r = record_by(
+				TICKET, RECORD_BY_TICKET, name, host, 7);
+
+	assert_int_equal(request(peer_set(&r, &ticket), PRIV_PEER_SET), 0);
+	return r;
+}
+
+static void
+a_name_is_taken_in_any_case(void **state)
+{
+	static const char *const taken[] = {
+	    "DB", "web-admin", "WEB-ADMIN", "ME", "Mail"};
+	const struct record mail = comes_by_ticket("mail", HOST + 2),
+			    early = comes_by_ticket("LATE", HOST + 3);
+	struct record r;
+	uint8_t i;
+
+	(void)state;
+	assert_true(has_name_for(RULES_SIGNED, &early));
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "late", HOST, 1)), 0);
+	assert_false(has_name_for(RULES_SIGNED, &early));
+	assert_true(has_name_for(RULES_SIGNED, &mail));
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1)), 0);
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "Web-Admin", HOST, 1)),
+	    0);
+	restart();
+	(void)comes_by_ticket("mail", HOST + 2);
+	for (i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
+		r = comes_by_ticket(taken[i], (uint8_t)(HOST + 4 + i));
+		assert_false(has_name_for(RULES_SIGNED, &r) ||
+			     has_name_for(RULES_LOCAL, &r));
+	}
+	(void)comes_by_ticket("mail", HOST + 2);
+	assert_true(has_name_for(RULES_SIGNED, &mail));
+	/* A host that changes only its spelling is not in its own way. */
+	r = comes_by_ticket("MAIL", HOST + 2);
+	assert_true(has_name_for(RULES_SIGNED, &r));
+	/* The administrator may sign both spellings. */
+	r = record_by(ADMIN, RECORD_ADMISSION, "Db", HOST + 9, 1);
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_true(has_name_for(RULES_SIGNED, &r));
+}
+
+static void
+signed_rules_know_only_admitted_names(void **state)
+{
+	const struct record claim = record_by(
+				ADMIN, RECORD_NONE, "db", HOST, 0),
+			    r = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	pol.only_warn = true;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	assert_int_equal(request(peer_set(&claim, NULL), PRIV_PEER_SET), 0);
+	assert_true(
+	    !has_name_for(RULES_SIGNED, &r) && has_name_for(RULES_LOCAL, &r));
+	memset(fk.log, 0, sizeof(fk.log));
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_true(has_name_for(RULES_SIGNED, &r) && fk.log[0] == 't');
+}
+
+static void
+has_tunnel_to_db(void)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(fk.npeers, 1);
+}
+
+/* What the gossip process is told. */
+static unsigned
+filter_state(void)
+{
+	dispatch_filter_state(p);
+	return p->table.reported.filter;
+}
+
+static int
+denies(bool on)
+{
+	return request((union priv_msg){.filter.denies = on}, PRIV_FILTER);
+}
+
+#define AWAITS_RULES (PRIV_FILTER_HAS_RULES | PRIV_FILTER_DENIES)
+
+static void
+no_tunnels_without_the_table(void **state)
+{
+	(void)state;
+	has_tunnel_to_db();
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	/* A kernel that has filtered gets no credit for a missing module. */
+	fk.table_error = -ENOENT;
+	assert_int_equal(table_load(p), -ENOENT);
+	repair(p);
+	assert_int_equal(fk.npeers, 0);
+	assert_int_equal(fk.nroutes, 1);
+	assert_int_equal(filter_state(), AWAITS_RULES | PRIV_FILTER_NO_TUNNELS);
+
+	fk.table_error = 0;
+	p->env.now += REPAIR_RETRY;
+	assert_true(p->table.at != 0 && p->table.at <= p->env.now);
+	assert_int_equal(table_set(p), 0);
+	assert_true(p->repair_at <= p->env.now);
+	repair(p);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(fk.greetings, 1);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
+}
+
+static void
+default_deny_while_the_kernel_refuses_the_rules(void **state)
+{
+	(void)state;
+	assert_int_equal(table_set(p), 0);
+	refuses_rules = true;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), ENOMEM);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+	refuses_rules = false;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
+
+	refuses_rules = true;
+	has_tunnel_to_db();
+	assert_int_equal(filter_state(), AWAITS_RULES);
+	assert_int_equal(p->table.reported.error, ENOMEM);
+	refuses_rules = false;
+	assert_int_equal(table_set(p), 0);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
+}
+
+static void
+first_rules_that_cannot_be_loaded(void **state)
+{
+	(void)state;
+	has_tunnel_to_db();
+	fk.table_error = -EPERM;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), EPERM);
+	assert_int_equal(fk.npeers, 0);
+	fk.table_error = 0;
+	repair(p);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+}
+
+static void
+a_kernel_that_never_filters_keeps_its_tunnels(void **state)
+{
+	(void)state;
+	has_tunnel_to_db();
+	fk.table_error = -EOPNOTSUPP;
+	assert_int_equal(denies(true), 0);
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), EOPNOTSUPP);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(filter_state(), 0);
+	restart();
+	assert_false(policy_filters(&p->env));
+}
+
+static void
+rules_of_a_retired_key_prove_that_rules_exist(void **state)
+{
+	(void)state;
+	retire_admin();
+	assert_int_equal(loads(rules_by(THIEF, 1, "")), EACCES);
+	assert_int_equal(filter_state(), 0);
+	assert_int_equal(loads(rules_by(ADMIN, 7, "")), EKEYREVOKED);
+	assert_null(p->env.rules[RULES_SIGNED].head);
+	assert_true(p->table.has_filter);
+	restart();
+	assert_int_equal(denies(false), 0);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), 0);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
+	/* A request for default deny also overrides rules, old and new. */
+	assert_int_equal(denies(true), 0);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 2, "")), 0);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+}
+
+static void
+default_deny_on_request_is_not_saved(void **state)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	memset(fk.log, 0, sizeof(fk.log));
+	assert_int_equal(denies(true), 0);
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(fk.log[0], 't');
+	assert_int_equal(filter_state(), PRIV_FILTER_DENIES);
+	assert_int_equal(denies(false), 0);
+	assert_false(p->table.has_filter);
+	assert_int_equal(denies(true), 0);
+	restart();
+	assert_int_equal(filter_state(), 0);
+}
+
+static void
+a_required_psk_stays(void **state)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	pol.requires_psk = true;
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(fk.peers[0].psk, WG_PSK_OURS);
+	fk.peers[0].psk = WG_PSK_OTHER;
+	repair(p);
+	assert_int_equal(fk.peers[0].psk, WG_PSK_OURS);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {T(only_admissions_of_this_mesh),
+	    T(every_byte_of_a_chain_counts), T(tickets), T(nothing_rolls_back),
+	    T(a_retired_key_has_no_effect), T(warn_keeps_expelled_names_out),
+	    T(a_full_ledger), T(a_damaged_ledger_is_refused),
+	    T(root_takes_no_succession_on_trust),
+	    T(only_later_rules_of_this_mesh),
+	    T(a_successor_ends_the_rules_of_a_thief),
+	    T(any_administrator_ends_an_exhausted_version),
+	    T(rules_are_saved_when_the_disk_works_again),
+	    T(the_table_comes_between_two_keys),
+	    T(no_tunnels_without_the_table),
+	    T(default_deny_while_the_kernel_refuses_the_rules),
+	    T(first_rules_that_cannot_be_loaded),
+	    T(a_kernel_that_never_filters_keeps_its_tunnels),
+	    T(rules_of_a_retired_key_prove_that_rules_exist),
+	    T(default_deny_on_request_is_not_saved),
+	    T(a_name_is_taken_in_any_case),
+	    T(signed_rules_know_only_admitted_names), T(a_required_psk_stays)};
+
+	if (sodium_init() == -1)
+		return 1;
+	log_init(LOG_D_SINK, LOG_L_DEBUG, "test", -1);
+	return cmocka_run_group_tests_name("priv_trust", tests, NULL, NULL);
+}

@@ -1,0 +1,108 @@
+/* The list of problems: what a review keeps, hides and announces. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "wesher/shared/lib/lib.h"
+
+static void
+count_event(const struct event_news *ev, void *counts)
+{
+	((unsigned *)counts)[ev->kind]++;
+}
+
+static void
+test_lasts_while_it_is_reported(void **state)
+{
+	unsigned events[EVENT_KINDS] = {0};
+	struct problems list = {0};
+	int wall;
+
+	(void)state;
+	event_follow(count_event, events);
+	for (wall = 100; wall < 103; wall++) {
+		problem_report(&list, PROBLEM_WRONG_KEY, "a", "try %d", wall);
+		problems_end_review(&list, wall);
+	}
+	assert_int_equal(list.n, 1);
+	assert_int_equal(list.v[0].since, 100);
+	assert_string_equal(list.v[0].cause, "try 102");
+	problems_end_review(&list, wall);
+	assert_int_equal(list.n, 0);
+	assert_int_equal(events[EVENT_PROBLEM], 1);
+	assert_int_equal(events[EVENT_PROBLEM_ENDED], 1);
+	event_follow(NULL, NULL);
+	problems_free(&list);
+}
+
+static void
+test_a_cause_hides_any_number_of_consequences(void **state)
+{
+	struct problems list = {0};
+	char name[] = "a";
+
+	(void)state;
+	for (; name[0] <= 'z'; name[0]++)
+		problem_report(&list, PROBLEM_JOIN_FAILED, name, "refused");
+	assert_int_equal(list.n, PROBLEMS_PER_CODE_MAX);
+	problem_report(&list, PROBLEM_NOT_ADMITTED, "self", "expelled");
+	problems_end_review(&list, 1);
+	assert_int_equal(list.n, 1);
+	assert_int_equal(list.v[0].code, PROBLEM_NOT_ADMITTED);
+	problems_free(&list);
+}
+
+static void
+test_a_members_fault_hides_only_its_own_tunnel(void **state)
+{
+	struct problems list = {0};
+
+	(void)state;
+	problem_report(&list, PROBLEM_PSK_MISMATCH, "a", "cause");
+	problem_report(&list, PROBLEM_FILTERED, "a", "consequence");
+	problem_report(&list, PROBLEM_FILTERED, "b", "cause");
+	problem_note(&list, NOTE_NO_TUNNEL, "a", "consequence");
+	problem_note(&list, PROBLEM_FILTERED, "b", "duplicate");
+	problem_note(&list, PROBLEM_CLOCK_SKEW, "b", "a note hides nothing");
+	problems_end_review(&list, 1);
+	assert_int_equal(list.n, 2);
+	assert_string_equal(list.v[1].subject, "b");
+	assert_int_equal(list.nnotes, 1);
+	assert_int_equal(list.notes[0].code, PROBLEM_CLOCK_SKEW);
+	problems_free(&list);
+}
+
+/* Problems that hid each other in a circle would leave the list empty. */
+static void
+test_no_code_hides_itself(void **state)
+{
+	bool hides[PROBLEM_CODES][PROBLEM_CODES];
+	unsigned a, b, via;
+
+	(void)state;
+	for (a = 0; a < PROBLEM_CODES; a++)
+		for (b = 0; b < PROBLEM_CODES; b++)
+			hides[a][b] = problem_hides(a, b, true);
+	for (via = 0; via < PROBLEM_CODES; via++)
+		for (a = 0; a < PROBLEM_CODES; a++)
+			for (b = 0; b < PROBLEM_CODES; b++)
+				hides[a][b] |= hides[a][via] && hides[via][b];
+	for (a = 0; a < PROBLEM_CODES; a++)
+		assert_false(hides[a][a]);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_lasts_while_it_is_reported),
+	    cmocka_unit_test(test_a_cause_hides_any_number_of_consequences),
+	    cmocka_unit_test(test_a_members_fault_hides_only_its_own_tunnel),
+	    cmocka_unit_test(test_no_code_hides_itself),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

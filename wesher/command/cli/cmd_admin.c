@@ -1,0 +1,191 @@
+/* wesher admin creates, shows and replaces the administrator's key. */
+#include <sys/stat.h>
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/shared/rules/rules.h"
+#include "wesher/command/sign/sign.h"
+
+static int
+print_public(const struct admin_key *k)
+{
+	char text[BASE64_SIZE(ADMIN_KEY_LEN)];
+
+	printf("%s\n", key_str(k->pub, text));
+	return fflush(stdout) == EOF;
+}
+
+static void
+advise_backup(const char *file)
+{
+	fprintf(stderr,
+	    "the administrator's key is in %s: keep a backup of this file and "
+	    "of its passphrase, or no host can be admitted or expelled after a "
+	    "loss\n",
+	    file);
+}
+
+int
+admin_create(struct admin_key *k, const struct options *o)
+{
+	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0 &&
+	    mkdir(DEF_ADMIN_DIR, 0755) == 0)
+		file_sync_parent(DEF_ADMIN_DIR);
+	if (admin_key_create(
+		k, o->admin_file, "passphrase-file", o->pass_file) == -1)
+		return -1;
+	advise_backup(o->admin_file);
+	return 0;
+}
+
+static int
+admin_passphrase(struct admin_key *k, const struct options *o)
+{
+	struct passphrase p;
+	const bool ok =
+	    admin_key_read(k, o->admin_file) == 0 &&
+	    admin_key_unlock(k, "passphrase-file", o->pass_file) == 0 &&
+	    passphrase_get_new("new-passphrase-file", o->new_pass_file, &p) ==
+		0 &&
+	    admin_key_change_passphrase(k, p.variant[0]) == 0;
+
+	sodium_memzero(&p, sizeof(p));
+	if (ok)
+		fprintf(stderr,
+		    "%s has the new passphrase; its backups still have the old "
+		    "one\n",
+		    o->admin_file);
+	return !ok;
+}
+
+/* Sign the mesh's records again, to end version 1 signatures or for a successor, which
+ * may be NULL. */
+static int
+sign_again(struct session *s, const struct admin_key *successor)
+{
+	struct rules_renewal rules = {0};
+	int ret;
+
+	if ((ret = session_load_snapshot(s, NULL)) != 0)
+		return ret;
+	if (plan_upgrade(&s->plan, successor != NULL ? successor->pub : NULL) ==
+	    -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	if (successor != NULL) {
+		rules_renewal_plan(&rules, &s->plan, s->proxy.interface, NULL);
+		plan_sign(&s->plan, successor->secret);
+	}
+	ret = session_publish(s, stdout);
+	/* When the command is repeated, there is no succession record for the daemon
+	 * to report. */
+	if (ret == 0 && successor != NULL &&
+	    s->plan.records[s->plan.nrecords - 1].sig.kind != RECORD_SUCCESSION)
+		puts("the administrator's key is replaced");
+	if (ret == 0 && rules.b != NULL) {
+		rules_sign(rules.b, &rules.rules, s->snapshot->mesh,
+		    successor->secret);
+		rules_renewal_load(&s->proxy, &rules.rules);
+	}
+	free(rules.b);
+	return ret;
+}
+
+/* The retired key is kept, since another mesh may still need it. */
+static int
+install_new_key_file(const char *file, const char *next)
+{
+	char old[PATH_MAX + 16];
+	unsigned n = 0;
+
+	snprintf(old, sizeof(old), "%s.old", file);
+	while (access(old, F_OK) == 0)
+		snprintf(old, sizeof(old), "%s.old%u", file, ++n);
+	if (rename(file, old) == -1 || rename(next, file) == -1) {
+		log_error("cannot rename %s, which has the new key, to %s",
+		    next, file);
+		return 1;
+	}
+	file_sync_parent(file);
+	fprintf(stderr, "the retired key is in %s\n", old);
+	advise_backup(file);
+	return 0;
+}
+
+static int
+admin_replace(struct session *s, struct admin_key *next)
+{
+	const struct options *o = s->o;
+	char path[PATH_MAX], default_file[PATH_MAX + 8];
+	const char *file = o->new_admin_file != NULL ? o->new_admin_file
+						     : default_file;
+	int ret;
+
+	/* Replace the target of a link. A key from a pipe has no real path. */
+	if (realpath(o->admin_file, path) == NULL)
+		strlcpy(path, o->admin_file, sizeof(path));
+	snprintf(default_file, sizeof(default_file), "%s.new", path);
+	/* If the new key's file exists, an earlier run may already have retired the
+	 * current key. */
+	if ((access(file, F_OK) == -1 && session_check_key(s) != 0) ||
+	    admin_key_successor(next, file, o) == -1 ||
+	    (!admins_have(&s->plan.trusted, next->pub) &&
+		session_check_key(s) != 0))
+		return 1;
+	if ((ret = sign_again(s, next)) != 0 && s->plan.nrecords > 0)
+		fprintf(stderr,
+		    "the new key is in %s: keep it, and repeat the command\n",
+		    file);
+	if (ret != 0)
+		return ret;
+	if (file == default_file)
+		return install_new_key_file(path, default_file);
+	advise_backup(file);
+	return 0;
+}
+
+static int
+replace_or_upgrade(
+    struct conf *c, const struct options *o, struct admin_key *next)
+{
+	struct session s;
+	int ret;
+
+	if (need_root("admin") == -1)
+		return 1;
+	if ((ret = session_start(&s, c, o)) == 0 &&
+	    strcmp(o->operand, "replace") == 0)
+		ret = admin_replace(&s, next);
+	else if (ret == 0 && (ret = session_check_key(&s)) == 0)
+		ret = sign_again(&s, NULL);
+	session_end(&s);
+	return ret;
+}
+
+int
+admin_main(struct conf *c, const struct options *o)
+{
+	struct admin_key k;
+	int ret;
+
+	if (strcmp(o->operand, "new") == 0)
+		ret = admin_create(&k, o) == -1 ? 1 : print_public(&k);
+	else if (strcmp(o->operand, "show") == 0)
+		ret = admin_key_read(&k, o->admin_file) == -1
+			  ? 1
+			  : print_public(&k);
+	else if (strcmp(o->operand, "passphrase") == 0)
+		ret = admin_passphrase(&k, o);
+	else
+		ret = replace_or_upgrade(c, o, &k);
+	sodium_memzero(&k, sizeof(k));
+	return ret;
+}

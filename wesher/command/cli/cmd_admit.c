@@ -1,0 +1,304 @@
+/*
+ * wesher admit signs offline, without a daemon. A request can only ask for an
+ * admission. Anything else is signed only if an option says so.
+ */
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/shared/rules/rules.h"
+#include "wesher/command/sign/sign.h"
+
+struct signing {
+	const struct conf *c;
+	const struct options *o;
+	struct admin_key key, successor;
+	struct request request;
+	/* The interface of the request's mesh on this machine, or "". */
+	char interface[IFNAMSIZ];
+	struct signing_plan plan;
+	struct conf ticket;
+	struct rules_renewal renewal;
+};
+
+static bool
+needs_full_snapshot(const struct options *o)
+{
+	return o->expel != NULL || o->ticket != NULL || o->end_ticket != NULL ||
+	       o->upgrade || o->new_admin_file != NULL;
+}
+
+static void
+add_admins(struct admins *to, const struct admins *more)
+{
+	uint32_t i;
+
+	for (i = 0; i < more->n && to->n < ADMIN_KEYS; i++)
+		if (!admins_have(to, more->key[i]))
+			memcpy(to->key[to->n++], more->key[i], ADMIN_KEY_LEN);
+}
+
+/* Is the request for the mesh of that interface? A request without an id may be for
+ * any mesh that trusts the key. */
+static bool
+is_for_mesh(const struct signing *s, const char *interface)
+{
+	const struct ledger *l;
+	struct admins saved;
+	const bool has_admins = saved_admins_read(interface, &saved);
+
+	if ((l = saved_ledger(interface)) == NULL)
+		return false;
+	if (snapshot_has_mesh(s->plan.snapshot))
+		return memcmp(l->head.mesh, s->plan.snapshot->mesh,
+			   MESH_ID_LEN) == 0;
+	return (has_admins && admins_have(&saved, s->key.pub)) ||
+	       ledger_is_retired(l, s->key.pub);
+}
+
+/* Set s->interface. It stays empty if this machine is not a member of the request's
+ * mesh. */
+static void
+find_interface(struct signing *s)
+{
+	char pattern[sizeof(PRIV_DIR "/" LEDGER_SUFFIX) + IFNAMSIZ];
+	const char *wanted = "*";
+	glob_t g = {0};
+	size_t i;
+
+	s->interface[0] = '\0';
+	if (s->o->given[O_INTERFACE] && !snapshot_has_mesh(s->plan.snapshot))
+		wanted = s->c->interface;
+	snprintf(
+	    pattern, sizeof(pattern), PRIV_DIR "/%s" LEDGER_SUFFIX, wanted);
+	(void)glob(pattern, 0, NULL, &g);
+	for (i = 0; i < g.gl_pathc && s->interface[0] == '\0'; i++) {
+		char *name = strrchr(g.gl_pathv[i], '/') + 1;
+
+		*strrchr(name, '.') = '\0';
+		if (is_for_mesh(s, name))
+			strlcpy(s->interface, name, sizeof(s->interface));
+	}
+	globfree(&g);
+}
+
+/* Decide which keys are trusted. A request cannot name administrators, but root's
+ * files can, if they belong to the request's mesh. */
+static int
+load_trusted_keys(struct signing *s)
+{
+	struct signing_plan *p = &s->plan;
+	struct admins saved;
+
+	p->trusted = (struct admins){.n = 1};
+	memcpy(p->trusted.key[0], s->key.pub, ADMIN_KEY_LEN);
+	find_interface(s);
+	if (s->interface[0] != '\0' && saved_admins_read(s->interface, &saved))
+		add_admins(&p->trusted, &saved);
+	add_admins(&p->trusted, &s->c->admins);
+	p->ledger = s->interface[0] != '\0' ? saved_ledger(s->interface) : NULL;
+	if (p->ledger == NULL)
+		return 0;
+	ledger_update_admins(p->ledger, &p->trusted);
+	if (p->ledger->head.v1_ended && !snapshot_has_mesh(p->snapshot)) {
+		log_errorx(
+		    "the request names no mesh, but the mesh of %s has "
+		    "ended version 1 signatures: make a new request when the "
+		    "host has reached a member, or give the --interface of a "
+		    "different mesh",
+		    s->interface);
+		return -1;
+	}
+	return -snapshot_check(s->request.snapshot, p->ledger);
+}
+
+/* A replacement that no member has confirmed may be repeated with the retired key. */
+static int
+check_key(const struct signing *s)
+{
+	const struct signing_plan *p = &s->plan;
+
+	if (admins_have(&p->trusted, s->key.pub) ||
+	    (s->successor.is_unlocked &&
+		admins_have(&p->trusted, s->successor.pub)))
+		return 0;
+	log_errorx("%s: this key was replaced: give the file of a key that "
+		   "`wesher members` lists with --admin-file",
+	    s->key.file);
+	return -1;
+}
+
+static int
+plan_from_options(struct signing *s)
+{
+	const struct options *o = s->o;
+	struct signing_plan *p = &s->plan;
+
+	if (o->expel != NULL)
+		return plan_expel(p, o->expel);
+	if (o->end_ticket != NULL)
+		return plan_end_ticket(p, o->end_ticket, o->keep);
+	if (o->upgrade)
+		return plan_upgrade(p, NULL);
+	if (o->new_admin_file != NULL)
+		return admin_key_successor(
+			   &s->successor, o->new_admin_file, o) == -1
+			   ? -1
+			   : plan_upgrade(p, s->successor.pub);
+	s->ticket.admins = p->trusted;
+	return invitation_fill(s->c, p->snapshot, &s->ticket) == -1
+		   ? -1
+		   : invitation_plan_ticket(p, o, &s->ticket);
+}
+
+/* The requesting host chooses its own name, and signing may be unattended, so NAME
+ * restricts it. */
+static bool
+is_other_name(const struct signing *s)
+{
+	const char *name = s->request.name, *wanted = s->o->operand;
+	char shown[4 * NAME_MAX_LEN + 1];
+
+	if (wanted == NULL || strcmp(name, wanted) == 0)
+		return false;
+	log_warnx("not signing the request of %s",
+	    log_vis(shown, sizeof(shown), name, strlen(name)));
+	return true;
+}
+
+static int
+plan_requests(struct signing *s, char *text)
+{
+	const bool whole = needs_full_snapshot(s->o);
+	struct request *q = &s->request;
+	int got;
+
+	while ((got = request_read(&text, q)) == 1) {
+		if (q->has_host == whole ||
+		    (whole &&
+			(s->plan.nrecords > 0 || !q->snapshot->is_informed)))
+			break;
+		if (is_other_name(s))
+			continue;
+		if (load_trusted_keys(s) == -1 ||
+		    (whole ? plan_from_options(s)
+			   : plan_admit(&s->plan, q->name, &q->id)) == -1 ||
+		    check_key(s) == -1)
+			return -1;
+	}
+	if (got == 0 && s->o->operand != NULL && s->plan.nrecords != 1) {
+		log_errorx(
+		    "expected one request of %s on standard input, found %zu: "
+		    "check the name of that host",
+		    s->o->operand, s->plan.nrecords);
+		return -1;
+	}
+	if (got == 0 && s->plan.nrecords > 0)
+		return 0;
+	if (whole)
+		log_errorx("expected the lines of one `wesher request "
+			   "--records` on standard input");
+	else
+		log_errorx("expected lines of `wesher request` on standard "
+			   "input: IDENTITY NAME");
+	return -1;
+}
+
+static void
+print_record(const struct record *r)
+{
+	char text[RECORD_BASE64], v1_sig[V1_SIG_TEXT],
+	    name[4 * NAME_MAX_LEN + 1];
+
+	if (r->sig.kind == RECORD_V1_ADMISSION)
+		printf("%s %s %s\n",
+		    sodium_bin2base64(text, sizeof(text),
+			(const uint8_t *)&r->subject, sizeof(r->subject),
+			BASE64),
+		    v1_sig_str(r, v1_sig), r->name);
+	else
+		printf(RECORD_LINE_HEAD "%s\n", record_str(r, text));
+	if (r->sig.kind == RECORD_V1_ADMISSION ||
+	    r->sig.kind == RECORD_ADMISSION)
+		fprintf(stderr, "admitted %s\n",
+		    log_vis(name, sizeof(name), r->name, strlen(r->name)));
+}
+
+static int
+print_signed(struct signing *s)
+{
+	size_t i;
+
+	if (s->o->ticket != NULL) {
+		s->ticket.invitation.ticket = s->plan.records[0];
+		return invitation_print(&s->ticket);
+	}
+	for (i = 0; i < s->plan.nrecords; i++)
+		print_record(&s->plan.records[i]);
+	if (s->renewal.b != NULL)
+		signed_rules_print(&s->renewal.rules, "", stdout);
+	return fflush(stdout) == EOF ? -1 : 0;
+}
+
+/* On a terminal the operator sees the signing plan before the passphrase prompt. */
+static int
+sign_requests(struct signing *s)
+{
+	const char *pass_file = s->o->pass_file;
+	struct rules rules = {0};
+	char *text;
+	int ret;
+
+	if (admin_key_read(&s->key, s->o->admin_file) == -1 ||
+	    (pass_file != NULL && admin_key_unlock(&s->key, "passphrase-file",
+				      pass_file) == -1) ||
+	    (text = request_read_stdin()) == NULL)
+		return -1;
+	memcpy(s->plan.signer, s->key.pub, ADMIN_KEY_LEN);
+	ret = s->o->new_admin_file != NULL &&
+		      signed_rules_find(text, &rules) == -1
+		  ? -1
+		  : plan_requests(s, text);
+	free(text);
+	if (ret == -1)
+		return -1;
+	plan_show(&s->plan, stderr);
+	if (s->successor.is_unlocked)
+		rules_renewal_plan(&s->renewal, &s->plan,
+		    s->interface[0] != '\0' ? s->interface : NULL, &rules);
+	if (admin_key_unlock(&s->key, "passphrase-file", NULL) == -1)
+		return -1;
+	plan_sign(&s->plan, s->key.secret);
+	if (s->successor.is_unlocked)
+		plan_sign(&s->plan, s->successor.secret);
+	if (s->renewal.b != NULL)
+		rules_sign(s->renewal.b, &s->renewal.rules,
+		    s->plan.records[0].mesh, s->successor.secret);
+	return print_signed(s);
+}
+
+int
+admit_main(struct conf *c, const struct options *o)
+{
+	struct signing s = {.c = c, .o = o};
+	int ret;
+
+	if (o->operand != NULL && needs_full_snapshot(o)) {
+		log_errorx("admit: a NAME is only for an admission; see wesher "
+			   "help admit");
+		return 1;
+	}
+	s.plan.snapshot = s.request.snapshot = snapshot_new();
+	s.plan.now = (uint32_t)time(NULL);
+	ret = sign_requests(&s);
+	plan_clear(&s.plan);
+	free(s.request.snapshot);
+	free(s.renewal.b);
+	sodium_memzero(&s, sizeof(s));
+	return ret == -1;
+}

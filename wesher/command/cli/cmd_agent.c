@@ -1,0 +1,35 @@
+/* wesher agent, or wesher without a command, starts the daemon. With -n it only checks. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/manage/manage.h"
+
+int
+agent_main(struct conf *c, const struct options *o)
+{
+	struct service_place at;
+
+	service_place(&at);
+	c->foreground = service_needs_foreground(environ, &at);
+	if (c->foreground || c->debug)
+		background_unblock_log();
+	log_level_set((enum log_level)c->log_level);
+	/* The terminals of a desktop run in units, too. */
+	if (service_is_unit(environ) && !isatty(STDERR_FILENO))
+		variables_warn_dropped(c->interface, environ);
+	else if (!c->foreground)
+		variables_warn_unused(c->interface, &o->sources);
+	if (o->only_check) {
+		if (start_check(c, o, true) == -1)
+			return 1;
+		options_log_warnings(o);
+		fputs("configuration OK\n", stderr);
+		return 0;
+	}
+	c->foreground |= c->debug;
+	c->show_key = isatty(STDOUT_FILENO) == 1;
+	start_daemon(c, o);
+	return 1;
+}

@@ -1,0 +1,212 @@
+/*
+ * wesher device adds or removes a plain WireGuard client. It generates the device's
+ * key and keeps no copy.
+ */
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/manage/manage.h"
+#include "wesher/command/sign/sign.h"
+
+/* Choose the first public address at which members reach this host, or else the first
+ * private address. */
+static int
+find_endpoint(const struct session *s, struct new_device *d)
+{
+	struct ipaddr best = {0}, a;
+	size_t i;
+
+	if (s->o->endpoint != NULL)
+		return !host_port_parse(
+		    s->o->endpoint, d->host, sizeof(d->host), &d->port);
+	for (i = 0; i < s->host.nown_addrs && i < REPORT_ADDRS_MAX; i++)
+		if (priv_ip_from(&a, &s->host.join[i].ip) && a.len != 0 &&
+		    (best.len == 0 ||
+			(ipaddr_is_private(&best) && !ipaddr_is_private(&a))))
+			best = a;
+	if (best.len == 0) {
+		log_errorx(
+		    "this host is behind NAT, so a device cannot reach it: "
+		    "forward its WireGuard port and give the router's public "
+		    "name with --endpoint, or use a different gateway");
+		return 1;
+	}
+	(void)ipaddr_str(&best, d->host);
+	if (ipaddr_is_private(&best))
+		log_warnx("the device reaches %s only from the local network; "
+			  "for a different address give --endpoint",
+		    d->host);
+	return 0;
+}
+
+static void
+warn_of_nat(const struct new_device *d)
+{
+	const struct device_report *r = &d->report;
+
+	if (r->listen_port == 0)
+		log_warnx(
+		    "this host is behind NAT, so WireGuard may listen at a "
+		    "different port than the device calls: forward the ports, "
+		    "and restart wesher");
+	else
+		log_warnx("this host is behind NAT: its router must forward "
+			  "UDP port %u to port %u of this host",
+		    d->port != 0 ? d->port : r->port, r->listen_port);
+}
+
+/* If the configuration cannot be printed, nobody has the key, so the device is removed
+ * again. */
+static int
+deliver_configuration(const struct session *s, const struct new_device *d)
+{
+	const struct options *o = s->o;
+	char line[CONTROL_LINE_MAX];
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	if (!device_config_print(d, stdout)) {
+		log_error("cannot write to standard output");
+		snprintf(line, sizeof(line), "device-remove %s", o->name);
+		(void)proxy_command(&s->proxy, line, stderr);
+		return 1;
+	}
+	if (s->host.nown_addrs == 0)
+		warn_of_nat(d);
+	if (o->full_tunnel && d->report.dns.ip.len == 0)
+		log_warnx(
+		    "the device may not reach its nameserver through the "
+		    "tunnel: add a line DNS, or start the gateway with --dns");
+	if (device_config_routes_endpoint(d))
+		log_warnx(
+		    "AllowedIPs contains the endpoint %s, so wg-quick would "
+		    "send the tunnel into itself: narrow that line",
+		    d->host);
+	if (isatty(STDOUT_FILENO) == 1 && !device_config_show_qr(d))
+		log_warnx("cannot show the QR code: install qrencode");
+	return 0;
+}
+
+/* Ask whether the device could be added, and choose its endpoint if it has none. */
+static int
+check_device(const struct conf *c, const struct options *o,
+    struct new_device *d, bool enables_gateway)
+{
+	struct session s = {.o = o, .proxy.fd = -1};
+	char line[CONTROL_LINE_MAX];
+	int ret;
+
+	snprintf(line, sizeof(line), "device-check %s%s %s",
+	    enables_gateway ? "first " : "", o->full_tunnel ? "full" : "split",
+	    o->name);
+	if (proxy_start(&s.proxy, c, o, true) == -1)
+		return 2;
+	if ((ret = proxy_host(&s.proxy, &s.host)) == 0 &&
+	    (ret = proxy_command(&s.proxy, line, NULL)) == 0 &&
+	    d->host[0] == '\0')
+		ret = find_endpoint(&s, d);
+	session_end(&s);
+	return ret;
+}
+
+static int
+make_keys(const char *interface, struct new_device *d)
+{
+	randombytes_buf(d->secret, WG_KEY_LEN);
+	/* Clamp the key, as wg-genkey(8) does. */
+	d->secret[0] &= 248;
+	d->secret[WG_KEY_LEN - 1] = (d->secret[WG_KEY_LEN - 1] & 127) | 64;
+	(void)crypto_scalarmult_base(d->id.wireguard, d->secret);
+	return this_host_key(interface, d->id.signing);
+}
+
+static int
+create_device(struct session *s, struct new_device *d)
+{
+	char line[CONTROL_LINE_MAX], key[BASE64_SIZE(WG_KEY_LEN)];
+	int ret;
+
+	if (make_keys(s->proxy.interface, d) == -1)
+		return 1;
+	ret = saved_admins_exist(s->proxy.interface)
+		  ? device_admit(s, &d->id)
+		  : proxy_host(&s->proxy, &s->host);
+	if (ret != 0)
+		return ret;
+	snprintf(line, sizeof(line), "device-add %s %s",
+	    key_str(d->id.wireguard, key), s->o->name);
+	ret = proxy_device(&s->proxy, line, &d->report);
+	return ret != 0 ? ret : deliver_configuration(s, d);
+}
+
+/* The restart and the proxy are forks of this process, so the device's key is made after both. */
+static int
+add_device(const struct conf *c, const struct options *o)
+{
+	const bool enables_gateway = may_set_implicitly(
+	    c->interface, O_GATEWAY);
+	struct new_device d = {.full_tunnel = o->full_tunnel};
+	struct session s = {.o = o, .proxy.fd = -1};
+	int ret;
+
+	if ((ret = check_device(c, o, &d, enables_gateway)) != 0)
+		return ret;
+	if (enables_gateway) {
+		fprintf(stderr,
+		    "making this host a gateway, as `wesher set --gateway%s` "
+		    "does\n",
+		    interface_option(c));
+		if (set_settings(c->interface,
+			&(struct settings){.value[O_GATEWAY] = "true"}) ==
+		    CHANGE_FAILED)
+			return 1;
+		/* Only a gateway knows whether it lacks a sysctl. */
+		if ((ret = check_device(c, o, &d, false)) != 0)
+			return ret;
+	}
+	if (proxy_start(&s.proxy, c, o, true) == -1)
+		return 2;
+	ret = create_device(&s, &d);
+	session_end(&s);
+	sodium_memzero(&d, sizeof(d));
+	return ret;
+}
+
+/* An expulsion needs the passphrase and replaces the cluster key, so it is only advised. */
+static int
+remove_device(const struct conf *c, const struct options *o)
+{
+	/* Look at the files first, since the request to the daemon drops root. */
+	const bool has_admission = saved_admins_exist(c->interface);
+	const bool is_offline = device_signs_offline(o);
+	char line[CONTROL_LINE_MAX];
+	int ret;
+
+	snprintf(line, sizeof(line), "device-remove %s", o->name);
+	if ((ret = daemon_command(c, o, line)) == 0 && has_admission)
+		log_warnx("the admission of %s stays valid for this gateway: "
+			  "end it with `wesher expel %s%s`%s",
+		    o->name, o->name, interface_option(c),
+		    is_offline ? " on the member that has the administrator's "
+				 "key, or see --expel in `wesher help admit`"
+			       : "");
+	return ret;
+}
+
+int
+device_main(struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ];
+
+	if (daemon_interface(c, o, interface) == -1)
+		return 2;
+	strlcpy(c->interface, interface, sizeof(c->interface));
+	return strcmp(o->operand, "remove") == 0 ? remove_device(c, o)
+						 : add_device(c, o);
+}

@@ -1,0 +1,193 @@
+/*
+ * wesher invite prints an invitation, waits until the new host joins, and signs its
+ * admission. With --ticket it prints a ticket and exits.
+ *
+ * The daemon cannot choose what is signed: sign/this_host.c verifies this host, and
+ * the new host proves that it has the secret. The daemon does choose the settings and
+ * addresses in the invitation, but the new host builds tunnels only to members that
+ * the administrators in root's file have signed.
+ */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/sign/sign.h"
+
+#define POLL_INTERVAL 250 /* ms */
+
+/* Get the snapshot and fill the invitation. The first signed record fixes the mesh id. */
+static int
+prepare_invitation(
+    struct session *s, const struct conf *c, const char *name, struct conf *t)
+{
+	struct saved_rules rules;
+	int ret;
+
+	if (this_host_name(&s->host, s->proxy.interface, t->invitation.by) ==
+	    -1)
+		return 1;
+	if ((ret = session_load_snapshot(s, name)) != 0)
+		return ret;
+	if ((!s->host.admitted ||
+		(s->host.has_records && !s->snapshot->has_id)) &&
+	    ((ret = session_admit_self(s)) != 0 ||
+		(ret = session_load_snapshot(s, name)) != 0))
+		return ret;
+	host_report_add_join_addrs(&s->host, s->snapshot);
+	t->admins = s->plan.trusted;
+	saved_rules_read(s->proxy.interface, &rules);
+	/* The successor of a retired key may sign a lower version. */
+	t->required_rules =
+	    rules.signer_is_retired ? 1 : rules.signed_rules.version;
+	/* This host may know of rules without having them. */
+	if (t->required_rules == 0 && s->plan.ledger != NULL)
+		t->required_rules = s->plan.ledger->head.has_rules;
+	return invitation_fill(c, s->snapshot, t) == -1;
+}
+
+static int
+make_ticket(struct session *s, struct conf *t)
+{
+	int ret;
+
+	if (invitation_plan_ticket(&s->plan, s->o, t) == -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	if ((ret = session_publish(s, NULL)) != 0)
+		return ret;
+	t->invitation.by[0] = '\0';
+	t->invitation.ticket = s->plan.records[0];
+	if (invitation_print(t) == -1)
+		return 1;
+	fputs("on each new host, run this command and give it the ticket:\n"
+	      "    wesher up --invitation-file -\n",
+	    stderr);
+	return 0;
+}
+
+/* With --admission warn, a member without an admission may be invited. */
+static bool
+is_online_member(const struct snapshot *r)
+{
+	uint32_t i;
+
+	for (i = 0; i < r->n; i++)
+		if (r->entry[i].is_alive &&
+		    r->entry[i].record.sig.kind != RECORD_NONE)
+			return true;
+	return false;
+}
+
+/* Has the host proved that it has the secret, for the name that it gives? */
+static bool
+has_proof(
+    const struct invited_entry *h, const uint8_t secret[INVITE_SECRET_LEN])
+{
+	uint8_t want[INVITE_MAC_LEN];
+
+	invite_mac(secret, &h->id, h->name, want);
+	return sodium_memcmp(h->proof, want, INVITE_MAC_LEN) == 0;
+}
+
+/* Wait for a host of that name that has the secret. */
+static int
+wait_for_proof(const struct proxy *p, const struct conf_invitation *inv,
+    struct identity *id)
+{
+	char warned_name[NAME_MAX_LEN + 1] = "";
+	const struct invited_entry *h;
+	struct invited_report r;
+
+	for (;;) {
+		(void)poll(NULL, 0, POLL_INTERVAL);
+		if (proxy_invited(p, &r) != 0)
+			return -1;
+		for (h = r.host; h < r.host + INVITED_HOSTS_MAX; h++) {
+			if (!has_proof(h, inv->secret))
+				continue;
+			*id = h->id;
+			if (strcmp(h->name, inv->name) == 0)
+				return 0;
+			if (warned_name[0] != '\0')
+				continue;
+			strlcpy(warned_name, h->name, sizeof(warned_name));
+			log_warnx("the host with the invitation for %s calls "
+				  "itself %s: rename it and restart wesher "
+				  "there, or invite that name",
+			    inv->name, warned_name);
+		}
+	}
+}
+
+static int
+invite_host(struct session *s, struct conf *t, const char *name)
+{
+	struct identity id;
+	int ret;
+
+	if (strcmp(name, t->invitation.by) == 0) {
+		log_errorx(
+		    "%s is this host: give the name of the new one", name);
+		return 1;
+	}
+	if (strpbrk(name, "*, \t") != NULL) {
+		log_errorx("expected the name of one host; for several, make a "
+			   "ticket with --ticket");
+		return 1;
+	}
+	if (is_online_member(s->snapshot) && !s->o->replace) {
+		log_errorx(
+		    "%s is an online member: give the new host a different "
+		    "name, or replace the member with --replace",
+		    name);
+		return 1;
+	}
+	if (s->snapshot->name_is_taken && !s->o->replace) {
+		log_errorx("%s differs only in letter case from a name that is "
+			   "taken: give the new host a different name",
+		    name);
+		return 1;
+	}
+	/* An older release accepts no invitation without the cluster key. */
+	t->nkeys = s->snapshot->uses_v1 || !s->host.has_records;
+	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));
+	if ((t->nkeys > 0 && proxy_cluster_key(&s->proxy, t->keys[0]) != 0) ||
+	    invitation_print(t) == -1)
+		return 1;
+	fprintf(stderr,
+	    "on %s, run this command and paste the line above:\n"
+	    "    wesher up --invitation-file -\n"
+	    "waiting for it to join\n",
+	    name);
+	if (wait_for_proof(&s->proxy, &t->invitation, &id) == -1)
+		return 1;
+	if ((ret = session_load_snapshot(s, name)) != 0 ||
+	    (ret = session_check_key(s)) != 0)
+		return ret;
+	return plan_admit(&s->plan, name, &id) == -1
+		   ? 1
+		   : session_publish(s, stderr);
+}
+
+int
+invite_main(struct conf *c, const struct options *o)
+{
+	struct conf token = {0};
+	struct session s;
+	int ret;
+
+	if (session_start(&s, c, o) != 0 || session_check_key(&s) != 0 ||
+	    session_unlock(&s) != 0)
+		ret = 1;
+	else if ((ret = prepare_invitation(&s, c,
+		      o->operand != NULL ? o->operand : s.host.name, &token)) ==
+		 0)
+		ret = o->operand == NULL ? make_ticket(&s, &token)
+					 : invite_host(&s, &token, o->operand);
+	sodium_memzero(&token, sizeof(token));
+	session_end(&s);
+	return ret;
+}

@@ -1,0 +1,194 @@
+/*
+ * wesher leave stops the daemon, and wesher down also disables its unit. Each stays root,
+ * since only root can signal wesher-priv, and reads only files that root alone can write: those in
+ * /run/wesher and /etc/hosts. If no daemon is running, it executes wesher-priv to clean up.
+ */
+#include <net/if.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/command/manage/manage.h"
+
+/* Ask the daemon to leave the mesh, and wait until it exits. */
+static int
+stop_daemon(const char *interface)
+{
+	if (instance_end(interface, SIGINT) == -1)
+		return 1;
+	if (if_nametoindex(interface) != 0) {
+		log_errorx("the daemon has ended without removing %s; see its "
+			   "log, and run wesher leave again",
+		    interface);
+		return 1;
+	}
+	return 0;
+}
+
+/* The daemon cannot remove its /etc/hosts entries if wesher-hosts has died or hangs. */
+static bool
+has_hosts_entries(const char *interface)
+{
+	char name[NAME_MAX + 1], mark[sizeof(HOSTS_MARK) + IFNAMSIZ], *text;
+	const int dir = owned_hosts_dir(ETC_DIR, name);
+	const int n = snprintf(
+	    mark, sizeof(mark), HOSTS_MARK "%s\n", interface);
+	struct stat st;
+	size_t len;
+	bool found;
+
+	text = file_read(dir, name, HOSTS_FILE_MAX, &len, &st);
+	found = text != NULL && memmem(text, len, mark, (size_t)n) != NULL;
+	free(text);
+	close(dir);
+	return found;
+}
+
+static int
+remove_leftovers(const struct conf *c, const struct options *o)
+{
+	char err[OPT_LINE];
+
+	exec_priv(EXEC_REMOVE, c, &(struct exec_params){.priv = o->priv},
+	    environ, err, sizeof(err));
+	log_errorx("%s", err);
+	return 1;
+}
+
+/* A leave removes what a stop or a crash leaves behind. */
+static bool
+had_members_at_its_end(const char *interface)
+{
+	struct start_record r;
+
+	return has_hosts_entries(interface) ||
+	       (start_record_load(&r, interface) &&
+		   value_eq(
+		       sources_value(&r.sources, O_NO_ETC_HOSTS), "true") &&
+		   if_nametoindex(interface) != 0);
+}
+
+/* Returns false if there are members that take this host for failed. */
+static bool
+tell_members_after_stop(const struct conf *c)
+{
+	if (netns_is_other(RUN_DIR, c->interface) ||
+	    !had_members_at_its_end(c->interface) || restart_to_leave(c) == 0)
+		return true;
+	log_errorx("the daemon was not running, and no member could be told "
+		   "that this host leaves; "
+		   "run `wesher forget` on the members, or start wesher and "
+		   "leave again");
+	return false;
+}
+
+static int
+leave_after_stop(const struct conf *c, const struct options *o)
+{
+	pid_t pid;
+
+	warn_of_other_mesh(c->interface);
+	if (tell_members_after_stop(c))
+		return remove_leftovers(c, o);
+	if ((pid = fork()) == 0)
+		exit(remove_leftovers(c, o));
+	(void)process_wait(pid);
+	return 1;
+}
+
+/* Keys, members and administrators are in the saved state. */
+static bool
+is_lost_at_end(enum opt_id id)
+{
+	return id == O_CONFIG_FILE ||
+	       (opt_is_setting(id) && !opt_gives_key(id) && id != O_JOIN &&
+		   id != O_ADMIN_KEY && id != O_ADMISSION);
+}
+
+static void
+warn_of_unsaved(const struct sources *s)
+{
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++)
+		if (is_lost_at_end(id) && sources_value(s, id) != NULL &&
+		    !value_eq(sources_value(s, id), s->file.settings.value[id]))
+			log_warnx("--%s %s is not saved; give it again at the "
+				  "next start",
+			    opts[id].name, sources_value(s, id));
+}
+
+int
+leave_main(struct conf *c, const struct options *o)
+{
+	struct start_record record;
+
+	if (!pidfile_is_held(c->interface))
+		return leave_after_stop(c, o);
+	if (netns_is_other(RUN_DIR, c->interface)) {
+		log_other_netns(c->interface);
+		return 1;
+	}
+	if (start_record_load(&record, c->interface) && !record.is_foreground)
+		warn_of_unsaved(&record.sources);
+	if (stop_daemon(c->interface) != 0)
+		return 1;
+	return !c->no_etc_hosts && has_hosts_entries(c->interface)
+		   ? remove_leftovers(c, o)
+		   : 0;
+}
+
+/* Move the flags of a start by hand into the file. A broken file does not stop `down`. */
+static void
+keep_settings(struct change *ch)
+{
+	const struct sources *s = &ch->options.sources;
+
+	if (change_read(ch) == -1 ||
+	    change_edit(ch, &(struct settings){0}) == -1 ||
+	    (!config_eq(&s->file, &ch->on_disk) &&
+		config_write(&s->file, "") == -1))
+		s = &ch->daemon.record.sources;
+	warn_of_unsaved(s);
+}
+
+int
+down_main(struct conf *c, const struct options *o)
+{
+	struct change ch = {0};
+	const struct instance *d = &ch.daemon;
+	bool stays_enabled;
+
+	choose_interface(c, o);
+	if (change_begin(&ch, c->interface, false) == -1)
+		return 1;
+	/* The session may come through the mesh, and end with it. */
+	(void)signal(SIGHUP, SIG_IGN);
+	if (!d->is_running)
+		warn_of_other_mesh(c->interface);
+	if (d->is_running && d->owner == OWNER_COMMAND)
+		keep_settings(&ch);
+	if (d->owner == OWNER_OTHER && d->unit.main_pid == 0)
+		log_warnx("the daemon's flags are not saved; if a supervisor "
+			  "runs it, disable the service there");
+	strlcpy(ch.conf.user, c->user, sizeof(ch.conf.user));
+	if (ch.options.next.invitation[0] != '\0' &&
+	    (health_get(&ch) & HEALTH_JOINED))
+		next_start_forget_invitation(c->interface);
+	stays_enabled = d->unit.name != NULL && d->unit.is_enabled &&
+			unit_control(&d->unit, "disable") == -1;
+	/* A unit whose start fails keeps trying without a daemon, so stop it in any case. */
+	if (instance_end(c->interface, SIGINT) == -1 ||
+	    (d->unit.name != NULL && unit_control(&d->unit, "stop") == -1) ||
+	    stays_enabled)
+		return 1;
+	if (!d->is_running)
+		(void)tell_members_after_stop(c);
+	c->no_etc_hosts = !has_hosts_entries(c->interface);
+	return remove_leftovers(c, o);
+}

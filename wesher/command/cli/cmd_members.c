@@ -1,0 +1,24 @@
+/* wesher members lists who is admitted and who is expelled. */
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/command/show/show.h"
+
+int
+members_main(struct conf *c, const struct options *o)
+{
+	json_t *doc;
+	const int ret = daemon_ask_json(c, o, "members", &doc);
+
+	if (ret != 0)
+		return ret;
+	if (o->json)
+		show_json(stdout, doc);
+	else
+		show_admissions(stdout, doc);
+	json_decref(doc);
+	if (fflush(stdout) != EOF)
+		return 0;
+	log_error("cannot write to standard output");
+	return 2;
+}

@@ -1,0 +1,221 @@
+/*
+ * wesher request and wesher admitted are a member's two halves of offline signing.
+ * Neither parses the daemon's answers itself; see sign/proxy.c.
+ */
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/sign/sign.h"
+
+/* A daemon that has just started learns the mesh id from its first member. */
+#define MESH_ID_POLL_INTERVAL 100 /* ms */
+#define MESH_ID_POLLS_MAX     40
+
+static int
+ask_snapshot(const struct proxy *p, const struct host_report *h,
+    const char *name, struct snapshot *r)
+{
+	unsigned tries = 0;
+	int ret;
+
+	while ((ret = proxy_snapshot(p, name, r)) == 0 && !r->is_informed &&
+	       ++tries < MESH_ID_POLLS_MAX)
+		(void)poll(NULL, 0, MESH_ID_POLL_INTERVAL);
+	if (ret != 0)
+		return ret;
+	if (r->is_informed && !r->has_id && h->is_alone && name != NULL)
+		log_warnx(
+		    "this host is alone, so its admission begins a new mesh; "
+		    "to enter an existing one, start it with --join first");
+	if (r->is_informed || r->has_id || name == NULL)
+		return 0;
+	log_warnx(
+	    "this host has reached no member, so the request names no "
+	    "mesh: its admission will have a version 1 signature, which only a "
+	    "mesh of 0.1.0 takes; check --join");
+	snapshot_clear(r);
+	return 0;
+}
+
+/* The rules are printed as comments, which `wesher admit` of 1.0 ignores. */
+static void
+print_rules(const char *interface)
+{
+	struct saved_rules saved;
+
+	saved_rules_read(interface, &saved);
+	if (geteuid() != 0)
+		log_warnx(
+		    "cannot read the access rules, which a new "
+		    "administrator's key must sign again: run this command "
+		    "as root for that");
+	else if (saved.signed_rules.head != NULL &&
+		 saved.signed_rules.version >= saved.required)
+		signed_rules_print(&saved.signed_rules, "# ", stdout);
+}
+
+static int
+make_request(const struct proxy *p, const struct options *o, struct request *q)
+{
+	const char *name = o->records ? NULL : q->name;
+	struct signing_plan plan = {.snapshot = q->snapshot};
+	struct host_report r;
+	int ret;
+
+	/* Read the ledger before the snapshot, so that it has nothing that an honest
+	 * daemon lacks. */
+	(void)saved_admins_read(p->interface, &plan.trusted);
+	plan.ledger = saved_ledger(p->interface);
+	if ((ret = proxy_host(p, &r)) != 0)
+		return ret;
+	if (this_host_name(&r, p->interface, q->name) == -1 ||
+	    this_host_identity(&r, p->interface, &q->id) == -1)
+		return 1;
+	if (o->records && !r.has_records) {
+		log_errorx("the daemon is of an older release: restart it");
+		return 1;
+	}
+	if (r.has_records &&
+	    (ret = ask_snapshot(p, &r, name, q->snapshot)) != 0)
+		return ret;
+	if (snapshot_check(q->snapshot, plan.ledger) != 0 ||
+	    (snapshot_has_mesh(q->snapshot) &&
+		plan_check_snapshot(&plan, name) == -1))
+		return 1;
+	q->has_host = !o->records;
+	host_report_add_join_addrs(&r, q->snapshot);
+	request_write(q, o->records, stdout);
+	if (o->records)
+		print_rules(p->interface);
+	return fflush(stdout) == EOF;
+}
+
+int
+request_main(struct conf *c, const struct options *o)
+{
+	struct request q = {0};
+	struct proxy p;
+	int ret;
+
+	if (proxy_start(&p, c, o, true) == -1)
+		return 2;
+	q.snapshot = snapshot_new();
+	ret = make_request(&p, o, &q);
+	free(q.snapshot);
+	proxy_stop(&p);
+	return ret;
+}
+
+/* What `wesher admit` has printed. */
+struct signed_lines {
+	char host[NAME_MAX_LEN + 1];
+	struct signing_plan all; /* Only the array of records is used. */
+	bool only_admissions;
+	/* This host's version 1 admission as "IDENTITY TIME SIGNATURE", or NULL. */
+	const char *v1_admission;
+};
+
+static void
+add_record(struct signed_lines *s, const struct record *r)
+{
+	struct signing_plan *p = &s->all;
+
+	if ((p->records = reallocarray(
+		 p->records, p->nrecords + 1, sizeof(*r))) == NULL)
+		fatalx("out of memory");
+	p->records[p->nrecords++] = *r;
+	s->only_admissions &= r->sig.kind == RECORD_ADMISSION;
+}
+
+/* Returns false for a damaged record. Unknown lines are ignored, since they are for
+ * other hosts. */
+static bool
+read_line(char *line, struct signed_lines *s)
+{
+	const size_t len = strlen(line), at = strlen(s->host);
+	struct record r;
+
+	if (strncmp(line, RECORD_LINE_HEAD, strlen(RECORD_LINE_HEAD)) == 0) {
+		if (!record_parse(line + strlen(RECORD_LINE_HEAD), &r))
+			return false;
+		add_record(s, &r);
+	} else if (strstr(line, INVITATION_PREFIX) != NULL) {
+		struct conf ticket = {0};
+
+		if (invitation_read(line, &ticket) == 0 &&
+		    ticket.invitation.ticket.sig.kind == RECORD_TICKET)
+			add_record(s, &ticket.invitation.ticket);
+		sodium_memzero(&ticket, sizeof(ticket));
+	} else if (s->v1_admission == NULL && len >= at + 2 &&
+		   line[len - at - 1] == ' ' &&
+		   strcmp(line + len - at, s->host) == 0) {
+		line[len - at - 1] = '\0';
+		s->v1_admission = line;
+	}
+	return true;
+}
+
+/* One file may have the admissions of many hosts, and each host picks its own. */
+static int
+publish_lines(const struct proxy *p, const struct options *o,
+    const struct signed_lines *s)
+{
+	char command[CONTROL_LINE_MAX];
+	size_t i;
+
+	if (!s->only_admissions)
+		return records_publish(
+		    p, s->all.records, s->all.nrecords, o->replace, stdout);
+	for (i = s->all.nrecords; i-- > 0;)
+		if (strcmp(s->all.records[i].name, s->host) == 0)
+			return records_publish(
+			    p, &s->all.records[i], 1, o->replace, stdout);
+	if (s->v1_admission == NULL) {
+		log_errorx("expected the line of `wesher admit` for %s on "
+			   "standard input",
+		    s->host);
+		return 1;
+	}
+	snprintf(command, sizeof(command), "admitted %s%s",
+	    o->replace ? "replace " : "", s->v1_admission);
+	return proxy_command(p, command, stdout);
+}
+
+int
+admitted_main(struct conf *c, const struct options *o)
+{
+	struct signed_lines s = {.only_admissions = true};
+	char *text, *rest, *line;
+	struct rules rules;
+	struct proxy p;
+	int ret = 1;
+
+	if (proxy_start(&p, c, o, false) == -1)
+		return 2;
+	daemon_guess_interface(c, o, p.interface);
+	start_record_host_name(p.interface, s.host);
+	if ((rest = text = request_read_stdin()) != NULL &&
+	    signed_rules_find(text, &rules) == 0) {
+		while ((line = request_next_line(&rest)) != NULL &&
+		       read_line(line, &s))
+			;
+		if (line == NULL)
+			ret = publish_lines(&p, o, &s);
+		else
+			log_errorx("a line of `wesher admit` is cut or "
+				   "wrapped: pass it on unchanged");
+		if (ret == 0 && rules.head != NULL &&
+		    daemon_interface(c, o, p.interface) == 0)
+			rules_renewal_load(&p, &rules);
+	}
+	plan_clear(&s.all);
+	free(text);
+	proxy_stop(&p);
+	return ret;
+}

@@ -1,0 +1,254 @@
+/*
+ * wesher rules checks, signs, loads and shows access rules. It reads the rules in
+ * force, and whether a load has worked, from root's files instead of trusting the
+ * gossip process.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/command/manage/manage.h"
+#include "wesher/shared/rules/rules.h"
+#include "wesher/command/sign/sign.h"
+
+/* A mail may have wrapped and quoted the base64 text. */
+#define SIGNED_TEXT_MAX ((size_t)2 * RULES_BYTES_MAX)
+
+static int
+rules_check_task(struct conf *c, const struct options *o)
+{
+	struct rules r;
+	uint8_t *b = rules_file_compile(o->words[0], &r, false);
+
+	if (b == NULL)
+		return 1;
+	rules_review(c, o, o->words[0], &r);
+	free(b);
+	return 0;
+}
+
+static uint8_t *
+compile_for_signing(const char *file, struct rules *r)
+{
+	uint8_t *b = rules_file_compile(file, r, false);
+
+	if (b == NULL || r->version != 0)
+		return b;
+	log_errorx(
+	    "%s:1: signed rules need a version: add a line like \"version 1\"",
+	    file);
+	free(b);
+	return NULL;
+}
+
+static int
+print_signed(const struct rules *r)
+{
+	signed_rules_print(r, "", stdout);
+	if (fflush(stdout) != EOF && !ferror(stdout))
+		return 0;
+	log_error("cannot write to standard output");
+	return 1;
+}
+
+static int
+rules_sign_task(struct conf *c, const struct options *o)
+{
+	struct admin_key key;
+	struct rules r;
+	uint8_t *b;
+	int ret = 1;
+
+	(void)c;
+	if (check_is_zero(o->mesh, MESH_ID_LEN)) {
+		log_errorx("rules sign: missing --mesh ID, which is mesh_id in "
+			   "`wesher status --json` on a member");
+		return 1;
+	}
+	if ((b = compile_for_signing(o->words[0], &r)) != NULL &&
+	    admin_key_read(&key, o->admin_file) == 0 &&
+	    admin_key_unlock(&key, "passphrase-file", o->pass_file) == 0) {
+		rules_sign(b, &r, o->mesh, key.secret);
+		ret = print_signed(&r);
+	}
+	sodium_memzero(&key, sizeof(key));
+	free(b);
+	return ret;
+}
+
+/* If a second administrator applies the same text, nothing needs to be signed. */
+static bool
+is_in_force(const struct saved_rules *saved, const struct rules *r)
+{
+	return saved->signed_rules.len == r->len && !saved->signer_is_retired &&
+	       rules_have_same_text(r, &saved->signed_rules);
+}
+
+static int
+sign_and_send(struct session *s, uint8_t *b, const struct rules *r)
+{
+	const struct ledger *l = s->plan.ledger;
+	struct saved_rules saved;
+
+	if (l == NULL || check_is_zero(l->head.mesh, MESH_ID_LEN)) {
+		log_errorx(
+		    "this mesh has no id yet: invite a host first, or in a "
+		    "mesh of 0.1.0 run `wesher admin upgrade`");
+		return 1;
+	}
+	saved_rules_read(s->proxy.interface, &saved);
+	if (is_in_force(&saved, r))
+		memcpy(b, saved.signed_rules.head, r->len);
+	else if (session_unlock(s) == 0)
+		rules_sign(b, r, l->head.mesh, s->key.secret);
+	else
+		return 1;
+	sodium_memzero(s->key.secret, sizeof(s->key.secret));
+	return signed_rules_send(&s->proxy, b, r->len, stdout);
+}
+
+/* New rules may give rights to a name that only a ticket protects. Other problems may still
+ * be those of the previous rules. */
+static void
+print_warnings(const struct conf *c, const struct proxy *p)
+{
+	struct change ch = {.conf = *c};
+
+	strlcpy(ch.daemon.interface, p->interface, sizeof(ch.daemon.interface));
+	health_print_ticket_names(&ch);
+}
+
+static int
+rules_apply_task(struct conf *c, const struct options *o)
+{
+	struct session s;
+	struct rules r;
+	uint8_t *b = compile_for_signing(o->words[0], &r);
+	int ret;
+
+	if (b == NULL)
+		return 1;
+	rules_review(c, o, o->words[0], &r);
+	if ((ret = session_start(&s, c, o)) == 0 &&
+	    (ret = session_check_key(&s)) == 0)
+		ret = sign_and_send(&s, b, &r);
+	session_end(&s);
+	if (ret == 0)
+		print_warnings(c, &s.proxy);
+	free(b);
+	return ret;
+}
+
+static bool
+is_incomplete(const char *text)
+{
+	return strchr(text, SIGNED_RULES_END) == NULL;
+}
+
+/* Returns 0 or -1. */
+static int
+read_signed(const char *file, struct rules *r)
+{
+	static char text[TEXT_BUFFER_SIZE(SIGNED_TEXT_MAX)];
+
+	if (text_file_read(file, text, SIGNED_TEXT_MAX, is_incomplete) == -1) {
+		log_errorx(
+		    "cannot read the signed rules: %s", text_file_error(errno));
+		return -1;
+	}
+	(void)pasted_text_after(text, SIGNED_RULES_HEAD);
+	if (signed_rules_find(text, r) == -1)
+		return -1;
+	if (r->head != NULL)
+		return 0;
+	log_errorx(
+	    "expected all that `wesher rules sign` has printed; for a text "
+	    "of rules use `wesher rules apply`");
+	return -1;
+}
+
+static int
+rules_load_task(struct conf *c, const struct options *o)
+{
+	struct rules r;
+	struct proxy p;
+	int ret;
+
+	if (read_signed(o->nwords > 0 ? o->words[0] : "-", &r) == -1)
+		return 1;
+	rules_review(c, o, "the file", &r);
+	if (proxy_start(&p, c, o, true) == -1)
+		return 2;
+	ret = signed_rules_send(&p, (const uint8_t *)r.head, r.len, stdout);
+	proxy_stop(&p);
+	if (ret == 0)
+		print_warnings(c, &p);
+	return ret;
+}
+
+static int
+rules_show_task(struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ];
+	const struct rules *r;
+	struct saved_rules s;
+	const char *text;
+	size_t len;
+
+	if (daemon_interface(c, o, interface) == -1)
+		return 2;
+	saved_rules_read(interface, &s);
+	r = s.signed_rules.head != NULL ? &s.signed_rules : &s.local;
+	if (r->head == NULL) {
+		log_errorx("this host has no access rules");
+		return 1;
+	}
+	if (r != &s.local && s.local.head != NULL)
+		log_warnx("the rules of --rules-file apply to this host, too");
+	/* A file or a pipe gets the signed bytes, which can be applied again. */
+	text = rules_text(r, &len);
+	if (isatty(STDOUT_FILENO))
+		signed_rules_show(r, "", stdout);
+	else
+		(void)fwrite(text, 1, len, stdout);
+	return fflush(stdout) == EOF || ferror(stdout);
+}
+
+int
+rules_main(struct conf *c, const struct options *o)
+{
+	static const struct {
+		const char *name;
+		int (*run)(struct conf *, const struct options *);
+		unsigned words_min, words_max; /* operands */
+		bool root;
+	} tasks[] = {{"check", rules_check_task, 1, 1, false},
+	    {"sign", rules_sign_task, 1, 1, false},
+	    {"apply", rules_apply_task, 1, 1, true},
+	    {"load", rules_load_task, 0, 1, true},
+	    {"show", rules_show_task, 0, 0, true},
+	    {"explain", rules_explain, 0, OPT_WORDS_MAX, true}};
+	size_t i = 0;
+
+	while (strcmp(tasks[i].name, o->operand) != 0)
+		i++;
+	if (o->nwords < tasks[i].words_min || o->nwords > tasks[i].words_max) {
+		log_errorx("rules %s: expected %s; see wesher help rules",
+		    o->operand,
+		    tasks[i].words_max == 0 ? "no further argument"
+					    : "one FILE");
+		return 1;
+	}
+	if (tasks[i].run != rules_sign_task &&
+	    !check_is_zero(o->mesh, MESH_ID_LEN)) {
+		log_errorx("--mesh can only be used with rules sign");
+		return 1;
+	}
+	return tasks[i].root && need_root("rules") == -1 ? 1
+							 : tasks[i].run(c, o);
+}

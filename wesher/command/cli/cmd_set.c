@@ -1,0 +1,133 @@
+/* wesher set and wesher reload change the settings, and apply them to a running daemon. */
+#include <stdio.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/manage/manage.h"
+
+bool
+edits_from_options(const struct options *o, struct settings *edits)
+{
+	bool has_any = false;
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++) {
+		edits->value[id] =
+		    opt_is_setting(id) ? sources_value(&o->sources, id) : NULL;
+		has_any |= edits->value[id] != NULL;
+	}
+	settings_make_absolute(edits);
+	return has_any;
+}
+
+static int
+check_and_apply(struct change *ch, const struct settings *edits)
+{
+	enum change_result result;
+
+	if (change_resolve(ch) == -1 || change_check_running(ch, edits) == -1)
+		return CHANGE_FAILED;
+	if ((result = change_apply(ch)) != CHANGE_DONE)
+		return (int)result;
+	change_unlock(ch);
+	if (!ch->daemon.is_running) {
+		fprintf(stderr,
+		    "saved in %s; `wesher up%s` starts the daemon\n",
+		    ch->on_disk.path, interface_option(&ch->conf));
+		return CHANGE_DONE;
+	}
+	if (ch->conf.no_etc_hosts && instance_is_pending(&ch->daemon,
+					 &ch->options.sources, O_NO_ETC_HOSTS))
+		log_warnx("the present entries stay in /etc/hosts until "
+			  "`wesher down`");
+	health_print_warnings(ch);
+	/* A host that has joined before need not wait for members that are offline. */
+	if (saved_state_inspect(&ch->conf, ch, sizeof(*ch)) & SAVED_HAS_MEMBERS)
+		return CHANGE_DONE;
+	return (int)health_await_join(ch);
+}
+
+int
+set_settings(const char *interface, const struct settings *edits)
+{
+	struct change ch = {0};
+	int ret = CHANGE_FAILED;
+
+	if (change_begin(&ch, interface, false) == 0 && change_read(&ch) == 0 &&
+	    change_edit(&ch, edits) == 0)
+		ret = check_and_apply(&ch, edits);
+	sodium_memzero(&ch, sizeof(ch));
+	return ret;
+}
+
+bool
+may_set_implicitly(const char *interface, enum opt_id setting)
+{
+	struct instance d;
+	struct sources next;
+	enum opt_id id;
+
+	if (instance_find(&d, interface) == -1 || !d.has_record ||
+	    d.owner == OWNER_OTHER ||
+	    instance_next_sources(&d, d.owner, &next) != NULL ||
+	    config_parse(&next.file) != NULL)
+		return false;
+	for (id = 0; id < NOPTS; id++)
+		if (instance_is_pending(&d, &next, id))
+			return false;
+	return value_eq(sources_value(&next, setting), "") &&
+	       config_why_read_only(&next.file) == NULL;
+}
+
+int
+set_main(struct conf *c, const struct options *o)
+{
+	struct settings edits;
+
+	choose_interface(c, o);
+	if (edits_from_options(o, &edits))
+		return set_settings(c->interface, &edits);
+	log_errorx("set: missing a setting, such as --mtu 1380; see "
+		   "wesher help set");
+	return CHANGE_FAILED;
+}
+
+int
+reload_main(struct conf *c, const struct options *o)
+{
+	struct change ch = {.needs_start = true};
+	int ret = CHANGE_FAILED;
+
+	choose_interface(c, o);
+	if (change_begin(&ch, c->interface, false) == -1)
+		return CHANGE_FAILED;
+	if (!ch.daemon.is_running)
+		log_errorx("wesher is not running for interface %s; `wesher "
+			   "up` starts it",
+		    c->interface);
+	else if (change_read(&ch) == 0)
+		ret = check_and_apply(&ch, &(struct settings){0});
+	sodium_memzero(&ch, sizeof(ch));
+	return ret;
+}
+
+void
+choose_interface(struct conf *c, const struct options *o)
+{
+	char running[IFNAMSIZ];
+	struct config_file f;
+
+	if (config_read(&f, c->interface, NULL) != NULL || f.bytes != NULL ||
+	    access(pool_printf(STATE_DIR "/%s", c->interface), F_OK) == 0)
+		return;
+	daemon_guess_interface(c, o, running);
+	strlcpy(c->interface, running, sizeof(c->interface));
+}
+
+const char *
+interface_option(const struct conf *c)
+{
+	return value_eq(c->interface, DEF_INTERFACE)
+		   ? ""
+		   : pool_printf(" --interface %s", c->interface);
+}

@@ -1,0 +1,143 @@
+/*
+ * wesher status drops root, and prints the daemon's answer as a table, one member,
+ * JSON or a graph.
+ */
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/show/show.h"
+
+#define WATCH_INTERVAL 2 /* seconds */
+
+static int
+print_answer(
+    const char *answer, size_t len, json_t *candidates, const struct options *o)
+{
+	int (*view)(const char *, size_t, FILE *, char *, size_t) =
+	    o->graph	 ? status_graph
+	    : o->json	 ? status_json
+	    : o->verbose ? status_verbose
+			 : status_table;
+	char err[CELL_SIZE + OPT_LINE] = "";
+	int ret;
+
+	if (o->operand != NULL)
+		ret = status_member(answer, len, o->operand, candidates,
+		    o->json, stdout, err, sizeof(err));
+	else
+		ret = view(answer, len, stdout, err, sizeof(err));
+	if (err[0] != '\0')
+		log_errorx("%s", err);
+	if (fflush(stdout) == EOF) {
+		log_error("cannot write to standard output");
+		return STATUS_NONE;
+	}
+	return ret;
+}
+
+/* Returns the daemon's answer, or NULL. An older daemon answers with an error. */
+static json_t *
+ask_candidates(int fd, const char *name)
+{
+	char line[CONTROL_LINE_MAX], *answer;
+	json_t *doc;
+	size_t len;
+
+	snprintf(line, sizeof(line), "candidates %s", name);
+	if (client_ask(fd, line, CONTROL_ANSWER_MAX, CLIENT_TIMEOUT, &answer,
+		&len) == -1)
+		return NULL;
+	doc = json_loadb(answer, len, 0, NULL);
+	free(answer);
+	return doc;
+}
+
+static int
+explain_no_answer(const struct conf *c, const struct options *o)
+{
+	json_t *stopped = host_find_stopped(c, o);
+
+	if (stopped != NULL)
+		show_problem(stderr, "", stopped);
+	json_decref(stopped);
+	return STATUS_NONE;
+}
+
+static int
+status_once(const struct conf *c, const struct options *o)
+{
+	const char *command = o->graph ? "graph" : "status";
+	char *answer;
+	size_t len;
+	json_t *more = NULL;
+	int candidates_fd = -1, ret;
+
+	/* Each command needs its own connection, and connecting may need root, so open
+	 * the second one first. */
+	if (o->operand != NULL &&
+	    (candidates_fd = daemon_connect_as_root(c, o)) == -1)
+		return explain_no_answer(c, o);
+	if (daemon_ask(c, o, command, &answer, &len) == 0) {
+		if (candidates_fd != -1)
+			more = ask_candidates(candidates_fd, o->operand);
+		ret = print_answer(
+		    answer, len, json_object_get(more, "candidates"), o);
+		json_decref(more);
+		free(answer);
+	} else
+		ret = explain_no_answer(c, o);
+	if (candidates_fd != -1)
+		close(candidates_fd);
+	return ret;
+}
+
+/* A child drops its privilege and reads the answer, since the parent may need
+ * root to connect again. */
+static int
+watch(const struct conf *c, const struct options *o, bool terminal)
+{
+	int status;
+	pid_t pid;
+
+	for (;;) {
+		if (terminal)
+			fputs("\033[H\033[2J", stdout);
+		if (fflush(stdout) == EOF)
+			return STATUS_NONE;
+		if ((pid = fork()) == -1) {
+			log_error("fork");
+			return STATUS_NONE;
+		}
+		if (pid == 0) {
+			status = status_once(c, o);
+			_exit(fflush(stdout) == EOF ? STATUS_NONE : status);
+		}
+		while (waitpid(pid, &status, 0) == -1 && errno == EINTR)
+			continue;
+		if (WIFSIGNALED(status))
+			return STATUS_NONE;
+		sleep(WATCH_INTERVAL);
+		if (!terminal)
+			putchar('\n');
+	}
+}
+
+int
+status_main(struct conf *c, const struct options *o)
+{
+	const char *term = getenv("TERM"), *plain = getenv("NO_COLOR");
+	bool terminal = isatty(STDOUT_FILENO) == 1 && term != NULL &&
+			strcmp(term, "dumb") != 0;
+
+	status_set_colours(terminal && (plain == NULL || plain[0] == '\0'));
+	return o->watch ? watch(c, o, terminal) : status_once(c, o);
+}

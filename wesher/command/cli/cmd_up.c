@@ -1,0 +1,243 @@
+/*
+ * wesher up saves its options, starts the daemon for good, and waits until the host has
+ * joined. It can be repeated: with the same options it changes nothing. It founds a mesh
+ * only with --new-mesh, since a host in a mesh of its own looks healthy.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/manage/manage.h"
+
+#define RELAY_PORT_FIRST   51900
+#define RELAY_PORT_COUNT   50
+#define RELAY_RANGES_TRIED 20
+
+static int
+refuse(const char *message)
+{
+	log_errorx("%s", message);
+	return -1;
+}
+
+static void
+move_keys(struct conf *c, struct next_start *n)
+{
+	char *end = n->keys;
+	uint32_t i;
+
+	for (i = 0; i < c->nkeys; i++) {
+		if (i > 0)
+			*end++ = ',';
+		end += strlen(
+		    sodium_bin2base64(end, BASE64_SIZE(CLUSTER_KEY_LEN),
+			c->keys[i], CLUSTER_KEY_LEN, BASE64));
+	}
+	sodium_memzero(c->keys, sizeof(c->keys));
+}
+
+/* Read the key or the invitation into what the next start gets. */
+static int
+read_secret(struct change *ch, struct conf *c, const struct options *o)
+{
+	struct next_start *n = &ch->options.next;
+	char err[OPT_LINE];
+	const char *error;
+
+	if (value_eq(o->invitation_file, "-") && isatty(STDIN_FILENO))
+		fputs("paste the invitation, and press Enter:\n", stderr);
+	if (o->invitation_file != NULL &&
+	    (error = invitation_fetch(o->invitation_file, n->invitation)) !=
+		NULL)
+		return refuse(error);
+	if ((ch->options.key_file = o->key_file) != NULL &&
+	    cluster_key_file_read(c, &ch->options, NULL, err, sizeof(err)) ==
+		-1)
+		return refuse(err);
+	if (o->new_mesh && c->nkeys == 0)
+		randombytes_buf(c->keys[c->nkeys++], CLUSTER_KEY_LEN);
+	move_keys(c, n);
+	n->init = c->init;
+	ch->has_next = n->init || next_start_has_secret(n);
+	return 0;
+}
+
+/* A different mesh of this host may have the first range. */
+static const char *
+choose_relay_ports(void)
+{
+	struct ipport at = {.port = RELAY_PORT_FIRST};
+	int fd, i;
+
+	for (i = 0; i < RELAY_RANGES_TRIED; i++, at.port += RELAY_PORT_COUNT)
+		if ((fd = sockets_open(&at.ip, SOCK_DGRAM, "")) != -1 &&
+		    sockets_bind(fd, &at, SOCK_DGRAM) != -1) {
+			close(fd);
+			break;
+		}
+	return pool_printf("%u-%u", at.port, at.port + RELAY_PORT_COUNT - 1);
+}
+
+static void
+add_implied_edits(
+    struct change *ch, const struct options *o, struct settings *edits)
+{
+	struct sources *s = &ch->options.sources;
+
+	(void)config_parse(&s->file);
+	/* A key of earlier settings must not come back at a later start. */
+	if (ch->has_next && next_start_has_secret(&ch->options.next))
+		edits->value[O_CLUSTER_KEY] = edits->value[O_CLUSTER_KEY_FILE] =
+		    edits->value[O_INVITATION_FILE] = "";
+	if (!o->new_mesh)
+		return;
+	edits->value[O_JOIN] = "";
+	if (edits->value[O_RELAY] == NULL &&
+	    sources_value(s, O_RELAY) == NULL &&
+	    config_why_read_only(&s->file) == NULL)
+		edits->value[O_RELAY] = choose_relay_ports();
+}
+
+static int
+check_mesh(struct change *ch, const struct options *o)
+{
+	const struct conf *c = &ch->conf;
+	const unsigned saved = saved_state_inspect(c, ch, sizeof(*ch));
+	const bool has_mesh = ch->daemon.is_running ||
+			      ((saved & SAVED_EXISTS) && !c->init);
+
+	if (o->new_mesh && has_mesh)
+		return refuse(
+		    "--new-mesh: this host is already in a mesh; to discard "
+		    "that one, run `wesher down`, and add --init");
+	if (o->new_mesh && ch->options.given[O_ADMISSION] &&
+	    c->admission == ADMISSION_OFF)
+		return refuse("--new-mesh cannot be used with --admission off");
+	if (c->init && !o->new_mesh && !c->invitation.is_set && c->nkeys == 0)
+		return refuse("--init discards the cluster key: also give "
+			      "--new-mesh, --invitation-file or --cluster-key");
+	if (!has_mesh && !c->invitation.is_set &&
+	    !ch->options.given[O_CLUSTER_KEY] &&
+	    !ch->options.given[O_CLUSTER_KEY_FILE] &&
+	    !ch->options.given[O_INVITATION_FILE])
+		return refuse(
+		    "this host is in no mesh: join one with --invitation-file "
+		    "or --cluster-key, or create one with --new-mesh");
+	return 0;
+}
+
+/* Ask for the passphrase before the start, so that a mistake leaves no half-made mesh. */
+static int
+prepare_admin_key(struct change *ch, const struct options *o)
+{
+	struct admin_key *k = &ch->session.key;
+	struct next_start *n = &ch->options.next;
+
+	if (access(o->admin_file, F_OK) == -1 &&
+	    !ch->options.given[O_ADMIN_KEY]) {
+		if (admin_create(k, o) == -1)
+			return -1;
+	} else if (admin_key_read(k, o->admin_file) == -1 ||
+		   session_unlock(&ch->session) != 0)
+		return -1;
+	if (ch->options.given[O_ADMIN_KEY] &&
+	    !admins_have(&ch->conf.admins, k->pub))
+		return refuse("--admin-key lacks the key of --admin-file; add "
+			      "it, or give --admin-key=");
+	key_str(k->pub, n->admins);
+	return 0;
+}
+
+static int
+plan(struct change *ch, struct conf *c, const struct options *o)
+{
+	struct settings edits;
+	const bool has_edits = edits_from_options(o, &edits);
+
+	if (read_secret(ch, c, o) == -1 ||
+	    change_begin(ch, c->interface, true) == -1 || change_read(ch) == -1)
+		return -1;
+	add_implied_edits(ch, o, &edits);
+	ch->needs_start = !ch->daemon.is_running;
+	ch->options.new_mesh = o->new_mesh;
+	if (change_edit(ch, &edits) == -1)
+		return -1;
+	if (!has_edits && !ch->has_next && !ch->daemon.is_running &&
+	    rollback_apply(c->interface, &ch->options.sources)) {
+		log_warnx(ROLLBACK_WARNING);
+		ch->on_disk = ch->options.sources.file;
+		ch->keeps_rollback = true;
+	}
+	if (change_resolve(ch) == -1 || check_mesh(ch, o) == -1 ||
+	    change_check_running(ch, &edits) == -1)
+		return -1;
+	return o->new_mesh ? prepare_admin_key(ch, o) : 0;
+}
+
+static int
+finish_new_mesh(struct change *ch)
+{
+	const struct conf *c = &ch->conf;
+
+	if (session_open(&ch->session) != 0 ||
+	    session_admit_self(&ch->session) != 0) {
+		log_errorx("the mesh runs, but this host is not admitted yet; "
+			   "the first `wesher invite` admits it");
+		return CHANGE_UNFINISHED;
+	}
+	printf("open these ports in its firewall: TCP %u; UDP %u, %u",
+	    c->cluster_port, c->cluster_port, c->wireguard_port);
+	if (c->relay.first != 0)
+		printf(", %u-%u", c->relay.first, c->relay.last);
+	printf("\nthen add each host with: wesher invite NAME%s\n",
+	    interface_option(c));
+	return CHANGE_DONE;
+}
+
+static int
+bring_up(struct change *ch, const struct options *o)
+{
+	enum change_result result;
+
+	ch->enables_unit = ch->owner == OWNER_SYSTEMD &&
+			   !ch->daemon.unit.is_enabled;
+	if ((result = change_apply(ch)) != CHANGE_DONE)
+		return (int)result;
+	change_unlock(ch);
+	if (ch->owner == OWNER_COMMAND && ch->needs_start)
+		log_warnx("there is no systemd unit for this program; to start "
+			  "at boot, have your init system run `wesher`");
+	if ((result = health_await_join(ch)) != CHANGE_DONE)
+		return (int)result;
+	health_print_warnings(ch);
+	health_print_summary(ch);
+	if (!o->new_mesh && ch->has_next && (health_get(ch) & HEALTH_ALONE))
+		puts("it waits for others to join it; to join a member, add "
+		     "--join HOST");
+	return o->new_mesh ? finish_new_mesh(ch) : CHANGE_DONE;
+}
+
+int
+up_main(struct conf *c, const struct options *o)
+{
+	struct change ch = {.session = {.o = o, .proxy.fd = -1}};
+	struct service_place at;
+	int ret = CHANGE_FAILED;
+
+	service_place(&at);
+	if (at.pid == 1 || (at.parent == 1 && at.under_init))
+		log_errorx("up: the container would stop when this command "
+			   "ends; run `wesher` with the same options");
+	else if (c->debug)
+		log_errorx("up: -d is for a daemon in the foreground; run "
+			   "`wesher -d`, or give --log-level debug");
+	else if ((!o->new_mesh ||
+		     proxy_start(&ch.session.proxy, c, o, false) == 0) &&
+		 plan(&ch, c, o) == 0)
+		ret = bring_up(&ch, o);
+	session_end(&ch.session);
+	sodium_memzero(&ch, sizeof(ch));
+	return ret;
+}

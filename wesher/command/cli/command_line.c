@@ -1,0 +1,446 @@
+/*
+ * Parses the command line and the environment with the table in
+ * options/option_table.c. A flag overrides its variable, and the variables of options
+ * that it excludes. The first mistake ends the command before anything changes. No
+ * error shows a key, or anything that looks like a key.
+ */
+#include <sys/param.h>
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+
+#define SHOWN_LEN 80
+#define LABEL_LEN (SHOWN_LEN + 40)
+
+struct parser {
+	struct conf *c;
+	struct options *o;
+	char *err;
+	size_t errlen;
+	const char *value[NOPTS]; /* as given, or NULL */
+};
+
+static int __attribute__((format(printf, 2, 3)))
+fail(struct parser *p, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(p->err, p->errlen, fmt, ap);
+	va_end(ap);
+	return -1;
+}
+
+/* Format "--mtu 12" or "WESHER_MTU=12" for an error message. A secret value is left
+ * out. */
+static const char *
+format_option(enum opt_id id, const char *spelling, const char *value, bool env,
+    char buf[LABEL_LEN])
+{
+	char shown[SHOWN_LEN];
+
+	if (opts[id].flags & F_SECRET)
+		strlcpy(buf, spelling, LABEL_LEN);
+	else
+		snprintf(buf, LABEL_LEN, "%s%s%s", spelling,
+		    env || (opts[id].flags & F_BOOL) ? "=" : " ",
+		    value_for_error(value, shown, sizeof(shown)));
+	return buf;
+}
+
+/* Two variables of one option, such as WESHER_JOIN and its alias, have no order, so
+ * their values must agree. "true" and "1" are the same value. */
+static bool
+same_value(enum opt_id id, const char *a, const char *b)
+{
+	bool x, y;
+
+	if ((opts[id].flags & F_BOOL) && value_bool(a, &x) == 0 &&
+	    value_bool(b, &y) == 0)
+		return x == y;
+	return strcmp(a, b) == 0;
+}
+
+/* Apply one option. spelling is how it was written: "--mtu" or "WESHER_MTU". */
+static int
+apply_option(struct parser *p, enum opt_id id, const char *spelling,
+    const char *value, bool env)
+{
+	struct settings *layer = env ? &p->o->sources.variables
+				     : &p->o->sources.flags;
+	char label[LABEL_LEN];
+
+	format_option(id, spelling, value, env, label);
+	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
+	    !(opts[id].flags & F_REPEAT) &&
+	    !same_value(id, p->value[id], value))
+		return fail(p, "%s: given twice with different values", label);
+	if (value[0] == '\0' && p->o->command->edits_settings &&
+	    opt_is_setting(id)) {
+		p->value[id] = NULL;
+		layer->value[id] = "";
+		return 0;
+	}
+	if (value[0] == '\0' && (opts[id].flags & F_EMPTY)) {
+		p->value[id] = NULL;
+		return 0;
+	}
+	p->value[id] = value;
+	settings_add(layer, id, value);
+	snprintf(label, sizeof(label), "%s%s", spelling,
+	    env || (opts[id].flags & F_BOOL) ? "=" : " ");
+	return opt_apply(id, label, value, p->c, p->o, p->err, p->errlen);
+}
+
+/* meant is the word that the user has probably meant, or NULL. */
+static int
+fail_unknown(
+    struct parser *p, const char *what, const char *arg, const char *meant)
+{
+	const char *help = p->o->has_command
+			       ? pool_printf("help %s", p->o->command->name)
+			       : "--help";
+	char shown[SHOWN_LEN];
+
+	value_for_error(arg, shown, sizeof(shown));
+	if (meant == NULL)
+		return fail(p, "%s: %s; see wesher %s", shown, what, help);
+	return fail(p, "%s: %s; see wesher %s (did you mean %s%s?)", shown,
+	    what, help, arg[0] == '-' ? "--" : "", meant);
+}
+
+/* Is arg the second word of a topic, as in "help admin new"? */
+static bool
+continues_topic(const struct options *o, const char *arg)
+{
+	const struct command *topic;
+
+	if (o->command->run != help_main)
+		return false;
+	topic = command_topic(o->operand);
+	return topic->has_tasks && topic->operand.check(arg) != NULL;
+}
+
+static int
+parse_operand(struct parser *p, const char *arg)
+{
+	struct options *o = p->o;
+	const struct command *cmd = o->command;
+	const struct operand *op;
+	const char **to;
+	char shown[SHOWN_LEN];
+
+	if (!o->has_command) {
+		if ((cmd = command_find(arg)) == NULL)
+			return fail_unknown(
+			    p, "unknown command", arg, command_nearest(arg));
+		o->command = cmd;
+		o->has_command = true;
+		return 0;
+	}
+	if (o->operand != NULL && continues_topic(o, arg))
+		return 0;
+	if (o->operand != NULL && cmd->has_words && o->nwords < OPT_WORDS_MAX) {
+		o->words[o->nwords++] = arg;
+		return 0;
+	}
+	op = o->operand == NULL ? &cmd->operand : &cmd->second;
+	to = o->operand == NULL ? &o->operand : &o->name;
+	if (*to != NULL || op->check == NULL)
+		return fail_unknown(p, "unexpected argument", arg, NULL);
+	if ((*to = op->check(arg)) != NULL)
+		return 0;
+	return fail(p, "%s %s: expected %s", cmd->name,
+	    value_for_error(arg, shown, sizeof(shown)), op->expect);
+}
+
+/* A command may also follow --help. */
+static int
+parse_help_flag(struct parser *p, const char *next)
+{
+	const struct command *topic = next == NULL ? NULL : command_topic(next);
+
+	p->o->help = true;
+	if (topic != NULL && !p->o->has_command) {
+		p->o->command = topic;
+		p->o->has_command = true;
+	}
+	return 0;
+}
+
+/* Parse one "--name[=value]" at argv[*i], and advance *i past a separate value. */
+static int
+parse_long_flag(struct parser *p, int argc, char **argv, int *i)
+{
+	const char *arg = argv[*i], *name = arg + 2;
+	size_t n = strcspn(name, "=");
+	const char *value = name[n] == '=' ? name + n + 1 : NULL;
+	enum opt_id id = opt_find(name, n);
+	char spelling[48], cut[256];
+	bool yes;
+
+	if (id == NOPTS) {
+		snprintf(cut, sizeof(cut), "%.*s", (int)MIN(n + 2, 255), arg);
+		return fail_unknown(
+		    p, "unknown option", cut, opt_nearest(cut + 2));
+	}
+	snprintf(spelling, sizeof(spelling), "%.*s", (int)n + 2, arg);
+	if (id == O_HELP)
+		return parse_help_flag(p, *i + 1 < argc ? argv[*i + 1] : NULL);
+	if (id == O_VERSION) {
+		p->o->version = true;
+		return 0;
+	}
+	/* Go wesher v0.2.6 also accepts "--init true". */
+	if (value == NULL && (opts[id].flags & F_BOOL) &&
+	    (!p->o->has_command || p->o->command->edits_settings) &&
+	    *i + 1 < argc && value_bool(argv[*i + 1], &yes) == 0)
+		value = argv[++*i];
+	if (value == NULL && (opts[id].flags & F_BOOL))
+		value = "true";
+	if (value == NULL && *i + 1 < argc)
+		value = argv[++*i];
+	if (value == NULL)
+		return fail(p, "%s: missing %s", spelling, opts[id].arg);
+	return apply_option(p, id, spelling, value, false);
+}
+
+/* Parse letters like -d or -nf at argv[*i], and advance *i past a value. */
+static int
+parse_short_flags(struct parser *p, int argc, char **argv, int *i)
+{
+	const char *arg = argv[*i], *next = *i + 1 < argc ? argv[*i + 1] : NULL;
+	const char *letters = arg + 1 + strspn(arg + 1, "dn");
+
+	if (strcmp(arg, "-h") == 0)
+		return parse_help_flag(p, next);
+	if (arg[1] == '\0' || (letters[0] != '\0' && strcmp(letters, "f") != 0))
+		return fail_unknown(p, "unknown option", arg, NULL);
+	if (strchr(arg, 'd') != NULL)
+		(void)apply_option(p, O_DEBUG, "-d", "true", false);
+	if (strchr(arg, 'n') != NULL)
+		(void)apply_option(p, O_CHECK_CONFIG, "-n", "true", false);
+	if (letters[0] == '\0')
+		return 0;
+	++*i;
+	return next == NULL ? fail(p, "-f: missing FILE")
+			    : apply_option(p, O_CONFIG_FILE, "-f", next, false);
+}
+
+/* A file may be named like an invitation, too. */
+static bool
+has_invitation_argument(int argc, char **argv)
+{
+	const char *value;
+	int i;
+
+	for (i = 1; i < argc; i++) {
+		value = strchr(argv[i], '=') != NULL ? strchr(argv[i], '=') + 1
+						     : argv[i];
+		if (strncmp(value, INVITATION_PREFIX,
+			strlen(INVITATION_PREFIX)) == 0 &&
+		    access(value, F_OK) == -1)
+			return true;
+	}
+	return false;
+}
+
+static int
+parse_arguments(struct parser *p, int argc, char **argv)
+{
+	bool only_args = false;
+	int i, r;
+
+	for (i = 1; i < argc; i++) {
+		if (only_args || argv[i][0] != '-' ||
+		    (argv[i][1] == '\0' && p->o->command->has_words))
+			r = parse_operand(p, argv[i]);
+		else if (strcmp(argv[i], "--") == 0)
+			only_args = true, r = 0;
+		else if (strncmp(argv[i], "--", 2) == 0)
+			r = parse_long_flag(p, argc, argv, &i);
+		else
+			r = parse_short_flags(p, argc, argv, &i);
+		if (r == -1 || p->o->help || p->o->version)
+			return r;
+	}
+	return 0;
+}
+
+/* Check for missing operands, and for flags that the command does not accept. A
+ * variable that it does not accept is no error. */
+static int
+check_command(struct parser *p)
+{
+	const struct command *cmd = p->o->command;
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++)
+		if (opt_gives_key(id) && p->value[id] != NULL &&
+		    !command_accepts(cmd, id) &&
+		    (cmd->edits_settings || cmd == command_find("join")))
+			return fail(p,
+			    "--%s: not an option of wesher %s; to join a mesh, "
+			    "run `wesher up --%s %s`",
+			    opts[id].name, cmd->name, opts[id].name,
+			    id == O_CLUSTER_KEY ? "KEY" : "-");
+	if (cmd->operand.name != NULL && !cmd->operand.optional &&
+	    p->o->operand == NULL && p->o->ticket == NULL)
+		return fail(p, "%s: missing %s", cmd->name, cmd->operand.name);
+	if (cmd->second.name != NULL && !cmd->second.optional &&
+	    p->o->name == NULL)
+		return fail(p, "%s %s: missing %s", cmd->name, p->o->operand,
+		    cmd->second.name);
+	for (id = 0; id < NOPTS; id++)
+		if (p->value[id] != NULL && !command_accepts(cmd, id))
+			return fail(p, "--%s: not an option of wesher %s",
+			    opts[id].name, cmd->name);
+	return 0;
+}
+
+static bool
+command_reads_variable(const struct command *cmd, enum opt_id id)
+{
+	if (cmd->run == set_main)
+		return id == O_INTERFACE;
+	/* These variables are the daemon's, and must not change what is signed. */
+	if (id == O_JOIN || id == O_ADMIN_KEY)
+		return cmd->run == agent_main || cmd->run == up_main;
+	return command_accepts(cmd, id);
+}
+
+static int
+parse_variable(struct parser *p, char *var)
+{
+	size_t n = strcspn(var, "=");
+	char spelling[48], label[LABEL_LEN], *value;
+	enum opt_id id;
+
+	if (strncmp(var, ENV_PREFIX, sizeof(ENV_PREFIX) - 1) != 0 ||
+	    var[n] != '=')
+		return 0;
+	id = opt_find_env(var, n);
+	if (id == NOPTS || (opts[id].flags & F_NOENV)) {
+		if (p->o->command->run == agent_main)
+			options_warn(p->o, "%.*s: unknown variable, ignored",
+			    (int)MIN(n, 40), var);
+		return 0;
+	}
+	value = variable_trim(var + n + 1);
+	if (value[0] == '\0' ||
+	    settings_overrider(&p->o->sources.flags, id) != NOPTS ||
+	    !command_reads_variable(p->o->command, id))
+		return 0;
+	snprintf(spelling, sizeof(spelling), "%.*s", (int)n, var);
+	if (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)
+		return fail(p, "%s: write the comment on a line of its own",
+		    format_option(id, spelling, value, true, label));
+	return apply_option(p, id, spelling, value, true);
+}
+
+static void
+set_defaults(struct conf *c, struct options *o)
+{
+	pool_free();
+	conf_defaults(c);
+	memset(o, 0, sizeof(*o));
+	o->command = command_find("agent");
+	o->admin_file = DEF_ADMIN_FILE;
+	o->expires = DEF_EXPIRES;
+}
+
+/* Refuse options that exclude each other, or that need another option. */
+static int
+check_combinations(struct parser *p)
+{
+	struct options *o = p->o;
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++)
+		o->given[id] = p->value[id] != NULL;
+	if (options_check_exclusions(o, p->err, p->errlen) == -1)
+		return -1;
+	if (p->o->graph && p->o->operand != NULL)
+		return fail(p, "--graph cannot be used with a NAME");
+	if (p->o->now && !p->o->rotate)
+		return fail(p, "--now can only be used with key --rotate");
+	if (o->ticket != NULL && o->operand != NULL)
+		return fail(p,
+		    "--ticket cannot be used with a NAME; put a * in quotes");
+	if (o->given[O_EXPIRES] && o->ticket == NULL)
+		return fail(p, "--expires can only be used with --ticket");
+	if (o->keep &&
+	    (o->command->run == expel_main ? o->ticket : o->end_ticket) == NULL)
+		return fail(p, "--keep can only be used to end a ticket");
+	return 0;
+}
+
+static int
+read_settings_for_start(struct parser *p, char *const *envp)
+{
+	struct options *o = p->o;
+	const char *error = config_read(
+	    &o->sources.file, p->c->interface, o->config_file);
+
+	if (error != NULL || (error = config_parse(&o->sources.file)) != NULL)
+		return fail(p, "%s", error);
+	if (!o->only_check && rollback_apply(p->c->interface, &o->sources))
+		options_warn(o, ROLLBACK_WARNING);
+	next_start_load(&o->next, p->c->interface);
+	return options_resolve(p->c, o, envp, p->err, p->errlen);
+}
+
+/* The other commands take two settings from the file, and must work while it is broken. */
+static void
+read_settings_for_command(struct conf *c, struct options *o)
+{
+	static const enum opt_id wanted[] = {O_USER, O_NO_ETC_HOSTS};
+	struct config_file f;
+	size_t i;
+
+	if (c->debug && !o->given[O_LOG_LEVEL])
+		c->log_level = LOG_L_DEBUG;
+	if (config_read(&f, c->interface, NULL) != NULL)
+		return;
+	(void)config_parse(&f);
+	for (i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++)
+		if (!o->given[wanted[i]] && f.settings.value[wanted[i]] != NULL)
+			(void)opt_set(
+			    wanted[i], f.settings.value[wanted[i]], c, o);
+}
+
+int
+options_parse(int argc, char **argv, char **envp, struct conf *c,
+    struct options *o, char *err, size_t errlen)
+{
+	struct parser p = {.c = c, .o = o, .err = err, .errlen = errlen};
+	size_t i;
+
+	set_defaults(c, o);
+	if (has_invitation_argument(argc, argv))
+		return fail(&p, "an invitation is a secret, and other users "
+				"can see arguments: run `wesher up "
+				"--invitation-file -` and paste it");
+	if (parse_arguments(&p, argc, argv) == -1)
+		return -1;
+	/* The help must be available while variables or files are wrong. */
+	if (o->help || o->version || o->command->run == help_main ||
+	    o->command->run == version_main)
+		return 0;
+	if (check_command(&p) == -1)
+		return -1;
+	for (i = 0; envp != NULL && envp[i] != NULL; i++)
+		if (parse_variable(&p, envp[i]) == -1)
+			return -1;
+	if (check_combinations(&p) == -1)
+		return -1;
+	if (o->command->run == agent_main)
+		return read_settings_for_start(&p, envp);
+	read_settings_for_command(c, o);
+	return 0;
+}

@@ -1,0 +1,442 @@
+/*
+ * The table of commands. A row holds all that the parser, the help and the shell
+ * completions know about a command. A new command also needs an entry in wesher(8),
+ * and `make completions`.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/shared/lib/lib.h"
+
+#define OPTIONS(...)   ((const enum opt_id[]){__VA_ARGS__, NOPTS})
+#define CLIENT_OPTIONS O_INTERFACE, O_USER
+#define ADMIN_OPTIONS  O_ADMIN_FILE, O_PASSPHRASE_FILE
+
+/* A member's name need not be a legal host name. */
+static const char *
+operand_name(const char *s)
+{
+	size_t n = strlen(s);
+
+	return n >= 1 && n <= 255 && strpbrk(s, "\r\n") == NULL ? s : NULL;
+}
+
+static const char *
+operand_host(const char *s)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+
+	if (strlen(s) >= CONF_JOINLEN)
+		return NULL;
+	return host_port_parse(s, host, sizeof(host), &port) ? s : NULL;
+}
+
+/* The daemon does not know Go wesher's names of the levels. */
+static const char *
+operand_level(const char *s)
+{
+	int level;
+
+	if (value_level(s, &level) == -1)
+		return NULL;
+	return log_level_name((enum log_level)level);
+}
+
+#define ADMIN_TASKS  "new show passphrase replace upgrade"
+#define DEVICE_TASKS "add remove"
+#define RULES_TASKS  "check apply sign load show explain"
+
+/* Returns s if it is one of the words. */
+static const char *
+one_of(const char *s, const char *words)
+{
+	const size_t len = strlen(s);
+
+	for (; *words != '\0'; words += strspn(words, " ")) {
+		if (strcspn(words, " ") == len && strncmp(words, s, len) == 0)
+			return s;
+		words += strcspn(words, " ");
+	}
+	return NULL;
+}
+
+static const char *
+operand_admin_task(const char *s)
+{
+	return one_of(s, ADMIN_TASKS);
+}
+
+static const char *
+operand_device_task(const char *s)
+{
+	return one_of(s, DEVICE_TASKS);
+}
+
+static const char *
+operand_rules_task(const char *s)
+{
+	return one_of(s, RULES_TASKS);
+}
+
+static const char *
+operand_device(const char *s)
+{
+	return device_name_is_valid(s, strlen(s)) ? s : NULL;
+}
+
+static const char *
+operand_topic(const char *s)
+{
+	return command_topic(s) != NULL ? s : NULL;
+}
+
+/* Send the command's name and operand to the daemon, and print its answer. */
+static int
+control_main(struct conf *c, const struct options *o)
+{
+	char line[CONTROL_LINE_MAX];
+
+	/* These commands require an operand, whose check limits its length. */
+	snprintf(line, sizeof(line), "%s %s", o->command->name, o->operand);
+	return daemon_command(c, o, line);
+}
+
+/* clang-format off */
+const struct command commands[] = {
+    {.name = "up", .group = "Run", .run = up_main, .root = true,
+	.edits_settings = true,
+	.options = OPTIONS(O_INTERFACE, O_NEW_MESH, ADMIN_OPTIONS,
+	    O_CLUSTER_KEY, O_INIT),
+	.summary = "join a mesh, also at each boot",
+	.description = "Save the options as wesher set does, start the daemon, "
+	    "and wait until this host has joined. Under systemd, also enable "
+	    "the unit. The first time, give --new-mesh, --invitation-file, or "
+	    "a cluster key and --join. The exit status is 3 if the host has "
+	    "not joined yet.",
+	.example = "wesher up --invitation-file -"},
+    {.name = "down", .group = "Run", .run = down_main, .root = true,
+	.options = OPTIONS(O_INTERFACE),
+	.summary = "leave the mesh until the next wesher up",
+	.description = "Leave the mesh as wesher leave does, and disable the "
+	    "systemd unit. Keys and settings stay.",
+	.example = "wesher down"},
+    {.name = "agent", .group = "Run", .run = agent_main, .root = true,
+	.summary = "start the daemon (the default command)",
+	.description = "Start the daemon in the background. It builds a tunnel "
+	    "to each host that has the same cluster key. Defaults are in "
+	    "parentheses. Most options also have a variable, like "
+	    "WESHER_BIND_ADDR for --bind-addr, and a line in wesher.conf(5).",
+	.example = "wesher --cluster-key-file /etc/wesher/cluster-key --join "
+	    "host1"},
+    {.name = "leave", .group = "Run", .run = leave_main, .root = true,
+	.options = OPTIONS(O_INTERFACE, O_NO_ETC_HOSTS, O_PRIV),
+	.summary = "leave the mesh and stop the daemon",
+	.description = "Leave the mesh, stop the daemon, and remove its "
+	    "interface, routes and /etc/hosts entries. If no daemon runs, "
+	    "remove what the last one left.",
+	.example = "wesher leave --interface wglab"},
+
+    {.name = "status", .group = "Inspect", .run = status_main,
+	.operand = {"NAME", true, operand_name, "a member's name",
+	    VALUES_MEMBERS},
+	.options = OPTIONS(CLIENT_OPTIONS, O_GRAPH, O_JSON, O_VERBOSE,
+	    O_WATCH),
+	.summary = "show the members and their tunnels",
+	.description = "Show this host, and a line for each other member. With "
+	    "NAME, show everything about that member. The exit status is 0 if "
+	    "every alive member has a tunnel that had a handshake, 1 if not, and "
+	    "2 if no daemon answers.",
+	.example = "wesher status host2"},
+    {.name = "doctor", .group = "Inspect", .run = doctor_main,
+	.operand = {"TARGET", true, operand_host, HOST_PORT_FORMS,
+	    VALUES_MEMBERS},
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
+	.summary = "find out why traffic does not pass",
+	.description = "Test tunnels, routes and names, and print the cause "
+	    "and the remedy of each problem. With TARGET, follow one connection "
+	    "to a member, a device or an address, with an optional TCP port. "
+	    "The exit status is 0 if no problem is found, 1 if one is, and 2 if "
+	    "the test cannot run.",
+	.example = "wesher doctor db:5432"},
+    {.name = "config", .group = "Inspect", .run = config_main, .root = true,
+	.options = OPTIONS(O_INTERFACE, O_JSON),
+	.summary = "show the settings and their sources",
+	.description = "Show each setting that was given or saved, where it "
+	    "comes from, and whether the running daemon has it yet.",
+	.example = "wesher config --json"},
+    {.name = "members", .group = "Inspect", .run = members_main,
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
+	.summary = "list who is admitted and who is expelled",
+	.description = "List the admitted hosts, since when and by which key or "
+	    "ticket, and their modes. Then list the tickets and the expelled names.",
+	.example = "wesher members --json"},
+    {.name = "monitor", .group = "Inspect", .run = monitor_main,
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
+	.summary = "print events as they happen",
+	.description = "Print a line when a member joins, fails or leaves, or "
+	    "when a tunnel changes, until interrupted.",
+	.example = "wesher monitor --json"},
+    {.name = "check", .group = "Inspect", .run = check_main,
+	.operand = {"HOST[:PORT]", true, operand_name,
+	    "a member's name or " HOST_PORT_FORMS, VALUES_HOSTS},
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
+	.summary = "test the ports between this host and another",
+	.description = "Test the ports between this host and HOST in both "
+	    "directions, and say what to do about a closed port. Without HOST, "
+	    "test up to eight members.",
+	.example = "wesher check host2"},
+
+    {.name = "set", .group = "Change", .run = set_main, .root = true,
+	.edits_settings = true, .options = OPTIONS(O_INTERFACE),
+	.summary = "change settings, and keep the others",
+	.description = "Save the options in the configuration file, and apply "
+	    "them to the running daemon. An empty value, as in --exit-node=, "
+	    "removes a setting. A change that fails or cuts this host off is "
+	    "rolled back.",
+	.example = "wesher set --exit-node vps"},
+    {.name = "reload", .group = "Change", .run = reload_main, .root = true,
+	.options = OPTIONS(O_INTERFACE),
+	.summary = "apply the edited configuration file",
+	.description = "Check the configuration file, and restart the daemon "
+	    "with it. The tunnels stay. A change that fails or cuts this host "
+	    "off is rolled back.",
+	.example = "wesher reload"},
+    {.name = "join", .group = "Change", .run = control_main, .root = true,
+	.operand = {"HOST[:PORT]", false, operand_host, HOST_PORT_FORMS,
+	    VALUES_HOSTS},
+	.options = OPTIONS(CLIENT_OPTIONS),
+	.summary = "join one more host",
+	.description = "Make the running daemon join HOST, until its next "
+	    "start. HOST needs the same cluster key.",
+	.example = "wesher join host4"},
+    {.name = "forget", .group = "Change", .run = control_main, .root = true,
+	.operand = {"NAME", false, operand_name, "a member's name",
+	    VALUES_MEMBERS},
+	.options = OPTIONS(CLIENT_OPTIONS),
+	.summary = "remove a member that failed or left",
+	.description = "Remove a member that failed or left from this host's "
+	    "list. This host stops retrying it, and its overlay address "
+	    "becomes free.",
+	.example = "wesher forget host3"},
+    {.name = "device", .group = "Change", .run = device_main, .root = true,
+	.has_tasks = true,
+	.operand = {"TASK", false, operand_device_task, "add or remove",
+	    DEVICE_TASKS},
+	.second = {"NAME", false, operand_device,
+	    "a host name of up to 64 letters, digits and hyphens that is not "
+	    "reserved, as localhost is", NULL},
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_FULL_TUNNEL,
+	    O_ENDPOINT),
+	.summary = "add or remove a phone with plain WireGuard",
+	.description = "The TASK add prints a configuration for wg-quick or the "
+	    "WireGuard app, and on a terminal its QR code. The device then reaches "
+	    "the mesh through this host, which becomes its gateway. remove "
+	    "deletes the device.",
+	.example = "wesher device add phone"},
+    {.name = "log-level", .group = "Change", .run = control_main, .root = true,
+	.operand = {"LEVEL", false, operand_level, VALUE_LEVEL, VALUES_LEVELS},
+	.options = OPTIONS(CLIENT_OPTIONS),
+	.summary = "change the daemon's log level",
+	.description = "Change the log level of the running daemon until its "
+	    "next start. LEVEL is " VALUE_LEVEL ".",
+	.example = "wesher log-level debug"},
+    {.name = "key", .group = "Change", .run = key_main,
+	.options = OPTIONS(CLIENT_OPTIONS, O_GENERATE, O_ROTATE, O_NOW,
+	    O_NEW_WIREGUARD, O_PRIV),
+	.summary = "print, generate or replace the cluster key",
+	.description = "Print the cluster key, which a new host needs to join. "
+	    "The options make new keys instead. Requires root, except with "
+	    "--generate.",
+	.example = "wesher key --rotate"},
+
+    {.name = "admin", .group = "Admit", .run = admin_main, .has_tasks = true,
+	.operand = {"TASK", false, operand_admin_task,
+	    "new, show, passphrase, replace or upgrade", ADMIN_TASKS},
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_NEW_ADMIN_FILE,
+	    O_NEW_PASSPHRASE_FILE),
+	.summary = "make or replace the administrator's key",
+	.description = "The TASK new makes a key that admits members, and prints "
+	    "its public key for --admin-key. show prints that again, and "
+	    "passphrase changes the passphrase. On a member, replace gives the "
+	    "running mesh a new key, and upgrade ends version 1 "
+	    "signatures.",
+	.example = "wesher admin new --admin-file admin.key"},
+    {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
+	.operand = {"NAME", false, operand_name, "a host name", NULL},
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_REPLACE, O_TICKET,
+	    O_EXPIRES, O_JOIN),
+	.summary = "invite and admit a new host, or make a ticket",
+	.description = "Print an invitation for the host NAME, wait until that "
+	    "host starts with it (wesher up --invitation-file -), and admit it. The "
+	    "invitation is valid once, while this command runs. With --ticket in "
+	    "place of NAME, print an invitation for many hosts, and exit.",
+	.example = "wesher invite host2"},
+    {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
+	.operand = {"NAME", false, operand_name, "a member's name",
+	    VALUES_MEMBERS},
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_TICKET, O_KEEP),
+	.summary = "revoke the admission of a member, or a ticket",
+	.description = "Revoke the admission of a member, and wait until the others "
+	    "have removed their tunnels to it and have a new cluster key. With "
+	    "--ticket in place of NAME, revoke a ticket and the admissions of its "
+	    "hosts.",
+	.example = "wesher expel host3"},
+    {.name = "request", .group = "Admit", .run = request_main,
+	.options = OPTIONS(CLIENT_OPTIONS, O_RECORDS),
+	.summary = "print this host's request for admission",
+	.description = "Print the public keys and the name of this host, and its "
+	    "mesh. The administrator signs that with wesher admit.",
+	.example = "wesher request > host2.request"},
+    {.name = "admit", .group = "Admit", .run = admit_main,
+	.operand = {"NAME", true, operand_name, "a host name", NULL},
+	.options = OPTIONS(ADMIN_OPTIONS, O_TICKET, O_EXPIRES, O_EXPEL,
+	    O_END_TICKET, O_KEEP, O_UPGRADE, O_NEW_ADMIN_FILE,
+	    O_NEW_PASSPHRASE_FILE, O_JOIN, O_ADMIN_KEY),
+	.summary = "sign requests on any machine",
+	.description = "Show and sign the lines of wesher request on standard "
+	    "input, and print them for wesher admitted. With NAME, sign only the "
+	    "request of that host; without it, each host chooses its own name. "
+	    "This needs no daemon. The options sign what invite, expel and admin "
+	    "do on a member, and need the lines of wesher request --records.",
+	.example = "wesher admit host2 < host2.request > host2.admission"},
+    {.name = "admitted", .group = "Admit", .run = admitted_main, .root = true,
+	.options = OPTIONS(CLIENT_OPTIONS, O_REPLACE),
+	.summary = "install what wesher admit has signed",
+	.description = "Read the lines of wesher admit from standard input, and "
+	    "give them to the daemon. Of several admissions it takes that of this "
+	    "host.",
+	.example = "wesher admitted < host2.admission"},
+    {.name = "rules", .group = "Admit", .run = rules_main, .has_tasks = true,
+	.has_words = true,
+	.operand = {"TASK", false, operand_rules_task,
+	    "check, apply, sign, load, show or explain", RULES_TASKS},
+	.second = {"FILE", true, NULL, NULL, VALUES_FILES},
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_MESH),
+	.summary = "say who may reach which ports",
+	.description = "The TASK check compiles FILE and runs its tests; see "
+	    "wesher-rules(7). apply also signs it and gives it to all members. sign "
+	    "prints it for load, which reads standard input on any member. show "
+	    "prints the rules in force, and explain from A to B tcp|udp PORT says "
+	    "which line lets a packet pass.",
+	.example = "wesher rules apply mesh.rules"},
+
+    {.name = "help", .group = "Help", .run = help_main,
+	.operand = {"COMMAND", true, operand_topic,
+	    "daemon, or a command that wesher help lists", VALUES_COMMANDS},
+	.options = OPTIONS(O_HELP),
+	.summary = "explain a command and its options",
+	.description = "List the commands, or explain one of them. The topic "
+	    "daemon has the options of the daemon.",
+	.example = "wesher help status"},
+    {.name = "version", .group = "Help", .run = version_main,
+	.options = OPTIONS(O_HELP),
+	.summary = "print the version",
+	.description = "Print the version of this program.",
+	.example = "wesher version"},
+    {.name = NULL}};
+/* clang-format on */
+
+const struct command *
+command_find(const char *name)
+{
+	const struct command *cmd;
+
+	for (cmd = commands; cmd->name != NULL; cmd++)
+		if (strcmp(cmd->name, name) == 0)
+			return cmd;
+	return NULL;
+}
+
+const char *
+command_nearest(const char *name)
+{
+	/* What other programs call our commands. */
+	static const char *const synonyms[][2] = {{"start", "up"},
+	    {"login", "up"}, {"stop", "down"}, {"logout", "down"},
+	    {"restart", "reload"}, {"show", "status"}, {"peers", "status"},
+	    {"get", "config"}, {"revoke", "expel"}};
+	struct nearest n = {.typed = name};
+	size_t i;
+
+	for (i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++)
+		if (strcmp(name, synonyms[i][0]) == 0)
+			return synonyms[i][1];
+	for (i = 0; commands[i].name != NULL; i++)
+		nearest_consider(&n, commands[i].name);
+	return n.best;
+}
+
+const struct command *
+command_topic(const char *name)
+{
+	return command_find(strcmp(name, "daemon") == 0 ? "agent" : name);
+}
+
+static bool
+is_listed(const enum opt_id *list, enum opt_id id)
+{
+	if (list == NULL)
+		return id >= O_CLUSTER_KEY;
+	while (*list != NOPTS && *list != id)
+		list++;
+	return *list == id;
+}
+
+bool
+command_shows(const struct command *cmd, enum opt_id id)
+{
+	return id == O_HELP || is_listed(cmd->options, id) ||
+	       (cmd->edits_settings && opt_is_setting(id));
+}
+
+bool
+command_accepts(const struct command *cmd, enum opt_id id)
+{
+	return command_shows(cmd, id) ||
+	       is_listed(OPTIONS(CLIENT_OPTIONS, O_LOG_LEVEL, O_DEBUG), id);
+}
+
+/* The daemon checks the uid itself; this check only gives the better error message. */
+int
+need_root(const char *command)
+{
+	if (geteuid() == 0)
+		return 0;
+	log_errorx("this command requires root; try sudo wesher%s%s",
+	    command[0] == '\0' ? "" : " ", command);
+	return -1;
+}
+
+int
+version_main(struct conf *c, const struct options *o)
+{
+	(void)c;
+	(void)o;
+	printf("wesher " WESHER_VERSION
+#ifdef SANDBOX_NO
+	       " SANDBOX=no"
+#endif
+	       "\n");
+	return fflush(stdout) == EOF;
+}
+
+int
+command_run(struct conf *c, const struct options *o)
+{
+	const struct command *cmd = o->command;
+
+	if (o->version)
+		return version_main(c, o);
+	if (o->help)
+		return help_main(c, o);
+	if (cmd->root && !o->only_check &&
+	    need_root(o->has_command ? cmd->name : "") == -1)
+		return 1;
+	return cmd->run(c, o);
+}

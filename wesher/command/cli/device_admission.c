@@ -1,0 +1,123 @@
+/*
+ * Gets the admission of a new device signed, on this host or offline. The command waits
+ * for an offline signature, so that the device's private key is never stored, and the
+ * gossip process has no chance to replace the public key in the request.
+ */
+#include <errno.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/shared/formats/formats.h"
+
+bool
+device_signs_offline(const struct options *o)
+{
+	return !o->given[O_ADMIN_FILE] && o->pass_file == NULL &&
+	       access(o->admin_file, F_OK) == -1 && errno == ENOENT;
+}
+
+static int
+sign_here(struct session *s, const struct identity *id)
+{
+	int ret;
+
+	if (admin_key_read(&s->key, s->o->admin_file) == -1)
+		return 1;
+	if ((ret = session_open(s)) != 0 || (ret = session_check_key(s)) != 0)
+		return ret;
+	if (!s->host.admitted && s->host.is_alone &&
+	    (ret = session_admit_self(s)) != 0)
+		return ret;
+	if ((ret = session_load_snapshot(s, s->o->name)) != 0)
+		return ret;
+	if (plan_admit(&s->plan, s->o->name, id) == -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	return session_publish(s, NULL);
+}
+
+/* `wesher admit` does not wait for the last line of a paste if that lacks its newline. So
+ * the operator is asked to copy a comment too. */
+static void
+print_request(const struct request *q)
+{
+	fprintf(stderr,
+	    "# Run `wesher admit %s` where the administrator's key is.\n"
+	    "# Paste all these lines there, including the last comment.\n",
+	    q->name);
+	request_write(q, false, stderr);
+	fputs("# Then paste its answer here.\n", stderr);
+}
+
+/* Other lines are skipped, since a paste may include the messages of `wesher admit`. */
+static bool
+read_admission(const struct request *q, struct record *r)
+{
+	const size_t headlen = strlen(RECORD_LINE_HEAD);
+	char buf[2 * RECORD_BASE64], *rest, *line;
+
+	while ((rest = fgets(buf, sizeof(buf), stdin)) != NULL) {
+		if ((line = request_next_line(&rest)) == NULL)
+			continue;
+		/* A request without its second line gets a version 1 signature. */
+		if (base64_take(&r->subject, sizeof(r->subject), line) != NULL)
+			log_warnx(
+			    "that is not the answer to the whole request: give "
+			    "all its lines to `wesher admit`");
+		if (strncmp(line, RECORD_LINE_HEAD, headlen) != 0)
+			continue;
+		if (!record_parse(line + headlen, r))
+			log_warnx(
+			    "that line is cut or wrapped: paste it unchanged");
+		else if (r->sig.kind != RECORD_ADMISSION ||
+			 strcmp(r->name, q->name) != 0 ||
+			 memcmp(&r->subject, &q->id, sizeof(q->id)) != 0)
+			log_warnx("that line answers a different request: sign "
+				  "the request above");
+		else
+			return true;
+	}
+	log_errorx("%s is not added, since standard input has ended without "
+		   "the answer of `wesher admit`: run this command on a "
+		   "terminal, or give --admin-file",
+	    q->name);
+	return false;
+}
+
+static int
+sign_offline(struct session *s, const struct identity *id)
+{
+	struct request q = {.has_host = true, .id = *id};
+	struct record admission;
+	int ret;
+
+	strlcpy(q.name, s->o->name, sizeof(q.name));
+	if ((ret = session_open(s)) != 0 ||
+	    (ret = session_load_snapshot(s, q.name)) != 0)
+		return ret;
+	q.snapshot = s->snapshot;
+	if ((!s->host.admitted && s->host.is_alone) ||
+	    !snapshot_has_mesh(q.snapshot)) {
+		log_errorx("this host needs an admission before its devices: "
+			   "see `wesher help request`");
+		return 1;
+	}
+	if (plan_check_snapshot(&s->plan, q.name) == -1)
+		return 1;
+	print_request(&q);
+	if (!read_admission(&q, &admission))
+		return 1;
+	/* The rest of a paste must not reach the shell. */
+	(void)tcflush(STDIN_FILENO, TCIFLUSH);
+	return records_publish(&s->proxy, &admission, 1, false, NULL);
+}
+
+int
+device_admit(struct session *s, const struct identity *id)
+{
+	return device_signs_offline(s->o) ? sign_offline(s, id)
+					  : sign_here(s, id);
+}

@@ -1,0 +1,229 @@
+/*
+ * The doctor's tests of this host: do programs find the members' routes and names, and has
+ * a daemon that is gone left anything in the kernel?
+ */
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/launch/launch.h"
+
+#define MEMBERS_TESTED_MAX 1024
+/* The /etc/hosts entry of a member that has just joined may still be on its way. */
+#define LOOKUP_PERIOD	      (2 * US_PER_S)
+#define LOOKUP_RETRY_INTERVAL 500 /* ms */
+
+json_t *
+host_find_stopped(const struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ], text[256] = "";
+	bool has_socket;
+	unsigned left;
+	int fd;
+
+	daemon_guess_interface(c, o, interface);
+	if ((fd = client_connect(pool_printf(RUN_DIR "/%s.sock", interface))) !=
+	    -1) {
+		close(fd);
+		return NULL;
+	}
+	has_socket = errno == ECONNREFUSED;
+	if ((errno != ENOENT && !has_socket) ||
+	    (left = kernel_leftovers(interface)) == 0)
+		return NULL;
+	/* Without any other trace, the interface may be that of Go wesher. */
+	if (left == LEFTOVER_INTERFACE && !has_socket)
+		return NULL;
+	if (left & LEFTOVER_INTERFACE)
+		strlcat(text, ", the interface with its tunnels", sizeof(text));
+	if (left & LEFTOVER_ROUTES)
+		strlcat(text, ", routes", sizeof(text));
+	if (left & LEFTOVER_TABLE)
+		strlcat(text, ", the nftables table", sizeof(text));
+	if (left & LEFTOVER_KILL_SWITCH)
+		strlcat(text,
+		    left & LEFTOVER_INTERFACE
+			? ", the exit node with its kill switch"
+			: ", the kill switch that blocks the internet",
+		    sizeof(text));
+	return finding_new(PROBLEM_STOPPED, interface,
+	    "the daemon has stopped, and has left in the kernel:%s", text + 1);
+}
+
+json_t *
+host_route_conflict(const char *subject, const struct kernel_route *r)
+{
+	if (r->interface[0] == '\0')
+		return finding_new(PROBLEM_ROUTE_CONFLICT, subject,
+		    "a route or a routing rule of this host discards its "
+		    "packets");
+	return finding_new(PROBLEM_ROUTE_CONFLICT, subject,
+	    "routing table %u of this host sends its packets to %s", r->table,
+	    r->interface);
+}
+
+bool
+member_has_tunnel(const json_t *member)
+{
+	return reply_is(member, "state", "alive") &&
+	       !reply_has_text(member, "why") &&
+	       !reply_is(member, "path", "none");
+}
+
+/* A narrower route or a LAN of this host may take a part of a prefix on purpose, so two
+ * addresses at its opposite ends must both go astray. */
+static json_t *
+test_prefix(const struct checkup *k, const char *prefix)
+{
+	/* These addresses for documentation stand for the internet. */
+	struct ipaddr samples[] = {
+	    {4, {198, 51, 100, 1}}, {4, {203, 0, 113, 1}}};
+	struct kernel_route r;
+	struct ipnet net;
+	size_t i;
+
+	if (ipnet_parse(prefix, &net) == -1 ||
+	    (net.bits == 0 && net.ip.len == 16))
+		return NULL;
+	if (net.bits != 0) {
+		samples[0] = net.ip;
+		samples[1] = ipnet_last(&net);
+	}
+	if (net.bits != 0 && net.bits + 1 < net.ip.len * 8) {
+		samples[0].b[net.ip.len - 1]++;
+		samples[1].b[net.ip.len - 1]--;
+	}
+	for (i = 0; i < 2; i++) {
+		r = kernel_route_to(&samples[i], k->uid);
+		if (r.is_on_link || r.interface[0] == '\0' ||
+		    strcmp(r.interface, k->interface) == 0)
+			return NULL;
+	}
+	return host_route_conflict(prefix, &r);
+}
+
+/* The daemon itself reports a member's address on a local interface, as an overlap. */
+static json_t *
+test_member_route(const struct checkup *k, const json_t *member)
+{
+	struct kernel_route r;
+	struct ipaddr addr;
+
+	if (!member_has_tunnel(member) ||
+	    ipaddr_parse(reply_raw(member, "overlay"), &addr) == -1)
+		return NULL;
+	r = kernel_route_to(&addr, k->uid);
+	if (r.is_local || strcmp(r.interface, k->interface) == 0)
+		return NULL;
+	return host_route_conflict(reply_raw(member, "name"), &r);
+}
+
+json_t *
+host_test_routes(const struct checkup *k)
+{
+	const json_t *members = json_object_get(k->status, "members");
+	const json_t *routes = json_object_get(k->status, "routes"), *route;
+	json_t *found = json_array();
+	size_t i;
+
+	/* Appending NULL does nothing. */
+	for (i = 0; i < MEMBERS_TESTED_MAX &&
+		    json_array_size(found) < PROBLEMS_PER_CODE_MAX;
+	     i++) {
+		json_array_append_new(
+		    found, test_member_route(k, json_array_get(members, i)));
+		if (reply_is(
+			route = json_array_get(routes, i), "state", "active"))
+			json_array_append_new(
+			    found, test_prefix(k, reply_raw(route, "prefix")));
+	}
+	return found;
+}
+
+struct ipaddr
+host_lookup(const char *name)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	struct addrinfo *list;
+	struct ipport first = {0};
+
+	if (getaddrinfo(name, NULL, &hints, &list) == 0) {
+		(void)ipport_from_sockaddr(
+		    list->ai_addr, list->ai_addrlen, &first);
+		freeaddrinfo(list);
+	}
+	return first.ip;
+}
+
+json_t *
+host_judge_name(
+    const json_t *status, const json_t *host, const struct ipaddr *got)
+{
+	const char *name = reply_raw(host, "name");
+	char text[IPADDR_STRLEN] = "no address";
+
+	/* A note may say that the member gets no /etc/hosts entry. */
+	if (!reply_has_text(status, "etc_hosts") ||
+	    reply_is(status, "etc_hosts", "off") || !member_has_tunnel(host) ||
+	    reply_has_text(host, "note") || !check_hostname(name, strlen(name)))
+		return NULL;
+	if (got->len != 0) {
+		if (path_find_host(status, &(struct party){.addr = *got}) ==
+			host ||
+		    reply_is(host, "overlay", ipaddr_str(got, text)))
+			return NULL;
+	}
+	return finding_new(PROBLEM_NAME_LOOKUP, name,
+	    "its name gives %s instead of %s%s", text,
+	    reply_raw(host, "overlay"),
+	    reply_is(status, "etc_hosts", "failing")
+		? ", since /etc/hosts cannot be written"
+		: "");
+}
+
+/* Before each lookup, the parent gets the result that holds if the lookup never ends. */
+static json_t *
+test_names_once(const json_t *status, int parent)
+{
+	const json_t *members = json_object_get(status, "members"), *member;
+	const int64_t end = clock_now() + LOOKUP_PERIOD / 2;
+	json_t *found = json_array();
+	size_t i, n;
+
+	for (i = 0; (member = json_array_get(members, i)) != NULL &&
+		    clock_now() < end &&
+		    (n = json_array_size(found)) < PROBLEMS_PER_CODE_MAX;
+	     i++) {
+		struct ipaddr got = {0};
+
+		if (json_array_append_new(
+			found, host_judge_name(status, member, &got)) == -1)
+			continue;
+		task_send(parent, json_incref(found));
+		got = host_lookup(reply_raw(member, "name"));
+		json_array_remove(found, n);
+		json_array_append_new(
+		    found, host_judge_name(status, member, &got));
+	}
+	return found;
+}
+
+void
+host_test_names(const void *status, int parent)
+{
+	const int64_t end = clock_now() + LOOKUP_PERIOD;
+
+	for (;;) {
+		json_t *found = test_names_once(status, parent);
+		const bool is_final = json_array_size(found) == 0 ||
+				      clock_now() >= end;
+
+		task_send(parent, found);
+		if (is_final)
+			return;
+		(void)poll(NULL, 0, LOOKUP_RETRY_INTERVAL);
+	}
+}

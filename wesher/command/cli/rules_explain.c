@@ -1,0 +1,164 @@
+/*
+ * wesher rules explain says which rule lets a packet pass. The rules come from root's
+ * files. The daemon only says which name, key and address belong together, and which
+ * hosts filter and route.
+ */
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/client/client.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/shared/rules/rules.h"
+
+#define SHOWN_MAX 400
+
+static int
+print_verdict(bool passes, const char *why)
+{
+	printf("%s: %s\n", passes ? "pass" : "block", why);
+	return fflush(stdout) == EOF ? 2 : !passes;
+}
+
+static int
+print_passing_line(const struct rules *r, unsigned line)
+{
+	char why[SHOWN_MAX + 32], shown[SHOWN_MAX];
+	size_t len, n = 0, next = 0;
+	const char *text = rules_text(r, &len);
+	unsigned i;
+
+	for (i = 0; i < line; i++) {
+		text += next;
+		len -= next;
+		n = rules_line(text, len, &next);
+	}
+	snprintf(shown, sizeof(shown), "%.*s", (int)n, text);
+	for (n = strcspn(shown, "#");
+	     n > 0 && strchr(" \t", shown[n - 1]) != NULL; n--)
+		continue;
+	shown[n] = '\0';
+	snprintf(why, sizeof(why), "line %u: %s", line,
+	    shown + strspn(shown, " \t"));
+	return print_verdict(true, why);
+}
+
+/* A member announces the version of its signed rules, but not the content of its
+ * --rules-file. */
+static void
+warn_of_remote_rules(const json_t *member, uint32_t version)
+{
+	const long long member_version = reply_number(member, "rules_version");
+
+	if (member_version != 0 && member_version != version)
+		log_warnx("%s enforces version %lld, and this host version %u",
+		    reply_raw(member, "name"), member_version, version);
+	if (reply_is_true(member, "rules_file"))
+		log_warnx(
+		    "%s also has a --rules-file, which may block it: ask there",
+		    reply_raw(member, "name"));
+}
+
+static void
+warn_of_unknown(const json_t *status, const struct party *p)
+{
+	if (p->name != NULL && path_find_host(status, p) == NULL)
+		log_warnx("no member has the name %s at present", p->name);
+}
+
+/* The verdict is that of the rules, and the router may still fail to forward. */
+static void
+warn_of_router(const json_t *status, const struct path_end *end)
+{
+	const json_t *problems = json_object_get(status, "problems"), *p;
+	const json_t *notes = json_object_get(status, "notes");
+	const char *name = reply_raw(end->host, "name");
+	size_t i;
+
+	if (end->is_guess)
+		log_warnx(
+		    "several members route that address, and this assumes that "
+		    "the packet takes %s; to be sure, ask on the source",
+		    name);
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
+		if (reply_is(p, "subject", name))
+			log_warnx("%s: %s", name, reply_raw(p, "cause"));
+	for (i = 0; (p = json_array_get(notes, i)) != NULL; i++)
+		if (reply_is(p, "subject", name) &&
+		    reply_is(p, "code", "route_missing"))
+			log_warnx("%s: %s", name, reply_raw(p, "cause"));
+}
+
+static int
+explain(const struct mesh_facts *f, const struct query *q)
+{
+	struct path_end end = {0};
+	const struct verdict v = path_verdict(f, q, &end);
+
+	warn_of_unknown(f->status, &q->from);
+	warn_of_unknown(f->status, &q->to);
+	if (end.host != NULL && end.host != f->status)
+		warn_of_remote_rules(end.host,
+		    f->signed_rules != NULL ? f->signed_rules->version : 0);
+	if (end.host != NULL && q->to.addr.len != 0)
+		warn_of_router(f->status, &end);
+	if (v.line == 0)
+		return print_verdict(v.passes, v.why);
+	if (v.passes)
+		return print_passing_line(v.rules, v.line);
+	return print_verdict(false,
+	    pool_printf("%s; line %u needs a name or key that is proven: see "
+			"`wesher status` and `wesher members`",
+		v.why, v.line));
+}
+
+/* Put the --trust-iface of the running daemon into c. */
+static void
+read_trusted_ifaces(struct conf *c, const char *interface)
+{
+	struct start_record record;
+	char err[OPT_LINE];
+	const char *value;
+
+	if (start_record_load(&record, interface) &&
+	    (value = sources_value(&record.sources, O_TRUST_IFACE)) != NULL)
+		(void)opt_apply(O_TRUST_IFACE, "", value, c,
+		    &(struct options){0}, err, sizeof(err));
+}
+
+int
+rules_explain(struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ], line[OPT_LINE] = "";
+	struct words w = {.rest = line};
+	struct mesh_facts f = {.trusted = c->trusted};
+	struct saved_rules s;
+	struct query q;
+	json_t *doc;
+	size_t i;
+	int ret;
+
+	for (i = 0; i < o->nwords; i++) {
+		strlcat(line, o->words[i], sizeof(line));
+		strlcat(line, " ", sizeof(line));
+	}
+	if (!words_parse_query(&w, &q)) {
+		log_errorx("rules explain: %s; write: from A to B tcp|udp PORT",
+		    w.error);
+		return 2;
+	}
+	if (daemon_interface(c, o, interface) == -1)
+		return 2;
+	saved_rules_read(interface, &s);
+	if (s.signed_rules.head != NULL)
+		f.signed_rules = &s.signed_rules;
+	if (s.local.head != NULL)
+		f.local_rules = &s.local;
+	read_trusted_ifaces(c, interface);
+	if (daemon_ask_json(c, o, "status", &doc) != 0)
+		return 2;
+	f.status = doc;
+	ret = explain(&f, &q);
+	json_decref(doc);
+	return ret;
+}

@@ -1,0 +1,399 @@
+/*
+ * Follows a packet through the mesh, for `rules explain` and the review of new rules. It
+ * finds the hosts at both ends of the tunnel in the daemon's status, and asks
+ * packet_verdict() what each does.
+ */
+#include <fnmatch.h>
+#include <ifaddrs.h>
+#include <string.h>
+#include <strings.h>
+
+#include "wesher/command/cli/cli_int.h"
+
+#define ADDRS_MAX 64
+
+/* No netlink attribute says that a network is masqueraded, so go by the usual names. */
+static const char *const container_bridges[] = {"docker*", "br-????????????",
+    "podman*", "cni*", "lxcbr*", "lxdbr*", "incusbr*", "virbr*"};
+
+/* A host's model, and the memory that it points to. */
+struct hop {
+	struct host_model model;
+	struct route_options roles;
+	struct ipnet addrs[ADDRS_MAX];
+};
+
+const json_t *
+path_host_at(const json_t *status, size_t i)
+{
+	const json_t *members = json_object_get(status, "members");
+	const size_t n = json_array_size(members);
+
+	return i == 0	? status
+	       : i <= n ? json_array_get(members, i - 1)
+			: json_array_get(
+			      json_object_get(status, "devices"), i - 1 - n);
+}
+
+static bool
+list_has(const json_t *list, const json_t *value)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(list); i++)
+		if (json_equal(json_array_get(list, i), value))
+			return true;
+	return false;
+}
+
+struct party
+path_party(const json_t *status, const json_t *host, const json_t *viewer)
+{
+	const json_t *admission = json_object_get(status, "admission");
+	struct party p = {.name = reply_raw(host, "name")};
+
+	p.has_key = base64_take(p.key, WG_KEY_LEN, reply_raw(host, "pubkey")) !=
+		    NULL;
+	if (host == viewer)
+		return p;
+	p.is_unadmitted = json_is_false(
+	    json_object_get(host == status ? admission : host, "admitted"));
+	p.name_is_taken = list_has(json_object_get(admission, "name_taken"),
+	    json_object_get(host, "name"));
+	p.key_is_unproven =
+	    p.is_unadmitted && reply_has_text(host, "gateway") &&
+	    !reply_is(host, "gateway", reply_raw(viewer, "name"));
+	return p;
+}
+
+static bool
+has_key_or_addr(const json_t *status, const json_t *host, const struct party *p)
+{
+	const struct party known = path_party(status, host, host);
+	struct ipaddr addr;
+
+	if (p->has_key)
+		return known.has_key &&
+		       memcmp(known.key, p->key, WG_KEY_LEN) == 0;
+	if (ipaddr_parse(
+		reply_raw(host, host == status ? "overlay_addr" : "overlay"),
+		&addr) == -1)
+		return false;
+	return is_addr_of(&p->addr, addr);
+}
+
+const json_t *
+path_find_host(const json_t *status, const struct party *p)
+{
+	const json_t *host, *other_case = NULL;
+	size_t i;
+
+	for (i = 0; (host = path_host_at(status, i)) != NULL; i++) {
+		if (p->name != NULL ? reply_is(host, "name", p->name)
+				    : has_key_or_addr(status, host, p))
+			return host;
+		if (p->name != NULL && other_case == NULL &&
+		    strcasecmp(p->name, reply_raw(host, "name")) == 0)
+			other_case = host;
+	}
+	return other_case;
+}
+
+const json_t *
+path_find_name(const json_t *status, const char *name)
+{
+	return path_find_host(status, &(struct party){.name = name});
+}
+
+bool
+path_prefix_at(const json_t *offer, size_t i, struct ipnet *net)
+{
+	const char *text = json_string_value(
+	    json_array_get(json_object_get(offer, "prefixes"), i));
+
+	return text != NULL && ipnet_parse(text, net) == 0;
+}
+
+bool
+path_may_route(const json_t *status, const struct rules *r,
+    const json_t *router, const struct ipnet *net)
+{
+	const struct party p = path_party(status, router, NULL);
+
+	return r == NULL ||
+	       rules_allow_route(r, net,
+		   p.is_unadmitted || p.name_is_taken ? NULL : p.name,
+		   p.has_key ? p.key : NULL);
+}
+
+static bool
+carries(const struct ipnet *route, const struct ipaddr *a)
+{
+	return ipnet_contains(route, a) &&
+	       (route->bits != 0 || is_internet_addr(a));
+}
+
+/* The subnet router or exit node through which this host reaches an address, or NULL. */
+static const json_t *
+find_active_router(const json_t *status, const struct ipaddr *a)
+{
+	const json_t *routes = json_object_get(status, "routes"), *route,
+		     *best = NULL;
+	struct ipnet net;
+	int bits = -1;
+	size_t i;
+
+	for (i = 0; (route = json_array_get(routes, i)) != NULL; i++)
+		if (reply_is(route, "state", "active") &&
+		    ipnet_parse(reply_raw(route, "prefix"), &net) == 0 &&
+		    carries(&net, a) && net.bits > bits) {
+			bits = net.bits;
+			best = route;
+		}
+	return best != NULL ? path_find_name(status, reply_raw(best, "router"))
+			    : NULL;
+}
+
+/* Only a member itself knows which routes it accepts. So of the routers that the rules
+ * allow for the address, choose the one with the longest prefix, preferably this host.
+ * NULL if there is none. */
+static const json_t *
+find_router(const struct mesh_facts *f, const struct ipaddr *a, bool *is_guess)
+{
+	const json_t *offers = json_object_get(f->status, "routers");
+	const json_t *offer, *router, *best = NULL, *seen = NULL;
+	const struct ipnet part = ipnet_host(a);
+	struct ipnet net;
+	int bits = -1;
+	size_t i, k;
+
+	for (i = 0; (offer = json_array_get(offers, i)) != NULL; i++)
+		for (k = 0; path_prefix_at(offer, k, &net); k++) {
+			if (!carries(&net, a))
+				continue;
+			router = path_find_name(
+			    f->status, reply_raw(offer, "name"));
+			*is_guess |= seen != NULL && seen != router;
+			seen = router;
+			if (net.bits + (router == f->status) > bits &&
+			    path_may_route(
+				f->status, f->signed_rules, router, &part) &&
+			    (net.bits != 0 ||
+				path_may_route(f->status, f->signed_rules,
+				    router, &net))) {
+				bits = net.bits;
+				best = router;
+			}
+		}
+	return best;
+}
+
+static bool
+get_addr(const struct sockaddr *sa, struct ipaddr *a)
+{
+	struct ipport at;
+
+	if (sa == NULL ||
+	    ipport_from_sockaddr(sa, sizeof(struct sockaddr_in6), &at) == -1)
+		return false;
+	*a = at.ip;
+	return true;
+}
+
+/* Find the network of this host that contains an address. Returns its prefix length, or 0. */
+static uint8_t
+find_link(const struct ipaddr *a, char name[IFNAMSIZ])
+{
+	struct ifaddrs *list, *x;
+	struct ipaddr mask;
+	uint8_t longest = 0;
+	size_t i;
+
+	if (getifaddrs(&list) == -1)
+		return 0;
+	for (x = list; x != NULL; x = x->ifa_next) {
+		struct ipnet net = {0};
+
+		if (!get_addr(x->ifa_addr, &net.ip) ||
+		    !get_addr(x->ifa_netmask, &mask))
+			continue;
+		for (i = 0; i < mask.len; i++)
+			net.bits += (uint8_t)__builtin_popcount(mask.b[i]);
+		if (net.bits > longest && ipnet_contains(&net, a)) {
+			longest = net.bits;
+			strlcpy(name, x->ifa_name, IFNAMSIZ);
+		}
+	}
+	freeifaddrs(list);
+	return longest;
+}
+
+/* An offer has no netmasks, so a different host's LAN is taken to be what it advertises. */
+static uint8_t
+netmask_of(const struct route_options *r, const struct ipaddr *a, bool is_local)
+{
+	char link[IFNAMSIZ];
+	uint8_t bits = is_local ? find_link(a, link) : 0;
+	size_t i;
+
+	for (i = 0; i < r->nadvertised && bits == 0; i++)
+		if (ipnet_contains(&r->advertised[i], a))
+			bits = r->advertised[i].bits;
+	return bits != 0 ? bits : ipnet_host(a).bits;
+}
+
+static void
+read_offer(struct hop *h, const json_t *offer, bool is_local)
+{
+	const json_t *addrs = json_object_get(offer, "addresses");
+	struct route_options *r = &h->roles;
+	struct ipnet net;
+	const char *text;
+	size_t i;
+
+	/* A router of release 1.0 does not tell, so the rules alone decide. */
+	r->no_snat = !json_is_false(json_object_get(offer, "no_snat"));
+	for (i = 0; path_prefix_at(offer, i, &net); i++)
+		if (net.bits == 0)
+			r->is_exit_node = true;
+		else if (r->nadvertised < ADVERTISED_MAX)
+			r->advertised[r->nadvertised++] = net;
+	for (i = 0;
+	     (text = json_string_value(json_array_get(addrs, i))) != NULL; i++)
+		if (h->model.naddrs < ADDRS_MAX &&
+		    ipaddr_parse(text, &net.ip) == 0) {
+			net.bits = netmask_of(r, &net.ip, is_local);
+			h->addrs[h->model.naddrs++] = net;
+		}
+}
+
+static void
+read_rules(struct host_model *m, const struct mesh_facts *f, const json_t *host)
+{
+	const uint32_t version =
+	    f->signed_rules != NULL ? f->signed_rules->version : 0;
+
+	if (host == f->status)
+		m->local_rules = f->local_rules;
+	if (f->is_proposal || host == f->status ||
+	    reply_number(host, "rules_version") != 0)
+		m->signed_rules = f->signed_rules;
+	m->denies = !f->is_proposal &&
+		    (host == f->status
+			    ? reply_number(json_object_get(host, "rules"),
+				  "required") > version
+			    : reply_is_true(host, "rules_closed"));
+}
+
+static struct verdict
+ask_host(const struct mesh_facts *f, const json_t *host,
+    const struct first_packet *p)
+{
+	const json_t *offers = json_object_get(f->status, "routers"), *x;
+	struct hop h = {.model = {.self = path_party(f->status, host, host),
+			    .roles = &h.roles,
+			    .addrs = h.addrs}};
+	struct ipport at;
+	size_t i;
+
+	if (host == NULL)
+		return rules_test(f->signed_rules, &p->query);
+	if (ipport_parse(reply_raw(host, "addr"), &at) == 0)
+		h.model.cluster_port = at.port;
+	for (i = 0; (x = json_array_get(offers, i)) != NULL; i++)
+		if (reply_is(x, "name", h.model.self.name))
+			read_offer(&h, x, host == f->status);
+	for (i = 0; (x = path_host_at(f->status, i)) != NULL; i++)
+		h.roles.is_gateway |= reply_is(x, "gateway", h.model.self.name);
+	read_rules(&h.model, f, host);
+	return packet_verdict(&h.model, p);
+}
+
+/* The member at whose tunnel a party is reached: itself, its gateway or its router. */
+static const json_t *
+find_tunnel_end(const struct mesh_facts *f, const json_t *host,
+    const struct party *p, bool *is_guess)
+{
+	if (reply_has_text(host, "gateway"))
+		return path_find_name(f->status, reply_raw(host, "gateway"));
+	return host != NULL || p->addr.len == 0
+		   ? host
+		   : find_router(f, &p->addr, is_guess);
+}
+
+/* For a source outside of the mesh, set the ingress, and return the host that it enters. */
+static const json_t *
+enter_from_link(const struct mesh_facts *f, struct first_packet *p,
+    const json_t *router, const json_t *last)
+{
+	char link[IFNAMSIZ];
+	size_t i;
+
+	p->ingress = FROM_LAN;
+	if ((router != NULL && router != f->status) ||
+	    find_link(&p->query.from.addr, link) == 0)
+		return router;
+	for (i = 0; f->trusted != NULL && i < TRUSTED_IFACES_MAX; i++)
+		p->is_trusted |= fnmatch(f->trusted[i], link, 0) == 0;
+	for (i = 0; router == NULL && i < sizeof(container_bridges) /
+					      sizeof(container_bridges[0]);
+	     i++)
+		if (fnmatch(container_bridges[i], link, 0) == 0)
+			p->ingress = FROM_CONTAINER;
+	return p->ingress == FROM_CONTAINER || last == f->status ? f->status
+								 : router;
+}
+
+struct verdict
+path_verdict(
+    const struct mesh_facts *f, const struct query *q, struct path_end *end)
+{
+	const json_t *from = path_find_host(f->status, &q->from),
+		     *to = path_find_host(f->status, &q->to);
+	const json_t *first = find_tunnel_end(f, from, &q->from, &(bool){0}),
+		     *last = find_tunnel_end(f, to, &q->to, &end->is_guess);
+	struct first_packet p = {*q,
+	    .ingress = from != NULL && from == first ? FROM_HOST : FROM_TUNNEL,
+	    .recipient = TO_TUNNEL};
+	const json_t *active;
+	struct verdict v;
+
+	if (to == NULL && first == f->status && last != first &&
+	    !f->is_proposal &&
+	    (active = find_active_router(f->status, &q->to.addr)) != NULL) {
+		last = active;
+		end->is_guess = false;
+	}
+	if (reply_has_text(from, "gateway") && query_is_for_dns_service(q)) {
+		last = first;
+		p.is_from_own_device = true;
+		end->is_guess = false;
+	}
+	end->host = last;
+	if (from != NULL && from == to)
+		return (struct verdict){
+		    .passes = true, .why = "a host always reaches itself"};
+	if (from == NULL && q->from.addr.len != 0 &&
+	    (first = enter_from_link(f, &p, first, last)) == NULL)
+		return (struct verdict){
+		    .why = "no member routes the source address, or `via` "
+			   "names none that does"};
+	if (last == NULL && q->to.addr.len != 0)
+		return (struct verdict){.why = "no member routes that address, "
+					       "or `via` names none that does"};
+	if (first != NULL && first != last) {
+		if (!(v = ask_host(f, first, &p)).passes)
+			return v;
+		if (p.ingress == FROM_CONTAINER)
+			from = first;
+		p.ingress = FROM_TUNNEL;
+	}
+	if (from != NULL)
+		p.query.from = path_party(f->status, from, last);
+	if (to != NULL)
+		p.query.to = path_party(f->status, to, last);
+	p.recipient = to == last   ? TO_HOST
+		      : to != NULL ? TO_OWN_DEVICE
+				   : TO_ADDRESS;
+	return ask_host(f, last, &p);
+}

@@ -1,0 +1,287 @@
+/*
+ * Compares new access rules with the running mesh, before they take effect. It warns of
+ * words that match nobody, and of routes, exit nodes and devices that would be cut off. The
+ * daemon's answer is read in a child without privileges, so it cannot reach the
+ * administrator's key.
+ */
+#include <sys/wait.h>
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/compiler/compiler.h"
+#include "wesher/shared/formats/formats.h"
+
+#define TEXT_SIZE 600
+
+struct review {
+	const char *file;
+	const struct rules *rules,
+	    *present; /* present is NULL before the first rules. */
+	struct mesh_facts mesh;
+};
+
+/* Does a word of the rules match any member or device? */
+static void
+review_word(void *arg, unsigned line, const char *word, const struct rule *x)
+{
+	const struct review *r = arg;
+	struct nearest near = {.typed = word};
+	const json_t *host;
+	size_t i;
+
+	for (i = 0; (host = path_host_at(r->mesh.status, i)) != NULL; i++) {
+		const struct party p = path_party(r->mesh.status, host, host);
+
+		if (reply_is(host, "state", "left"))
+			continue;
+		if (rule_matches_member(x, p.name, p.has_key ? p.key : NULL))
+			return;
+		nearest_consider(&near, p.name);
+	}
+	log_warnx("%s:%u: %s matches no member or device%s", r->file, line,
+	    word,
+	    word_is(word, "internet") ? "; for an exit node add \"network "
+					"outside internet\" and write @outside"
+	    : near.best != NULL ? pool_printf("; did you mean %s?", near.best)
+				: "");
+}
+
+/* A test knows only the file, so its result in the real mesh can differ. */
+static void
+review_test(void *arg, unsigned line, const struct query *q, bool passes)
+{
+	const struct review *r = arg;
+	struct path_end end = {0};
+	const struct verdict v = path_verdict(&r->mesh, q, &end);
+
+	if (v.passes == passes || end.is_guess ||
+	    (r->mesh.signed_rules == NULL && end.host != r->mesh.status))
+		return;
+	log_warnx("%s:%u: in this mesh the packet of that test %s: %s", r->file,
+	    line, v.passes ? "passes" : "is blocked",
+	    v.why != NULL ? v.why : pool_printf("see line %u", v.line));
+}
+
+/* Is the reach open under the rules in force, and closed under the new ones? */
+static bool
+is_lost(const struct review *r, const struct reach *reach)
+{
+	return (r->present == NULL || rules_reach(r->present, reach)) &&
+	       !rules_reach(r->rules, reach);
+}
+
+/* Only each member knows which routes it accepts, so name all that lose their access. */
+static void
+review_users(const struct review *r, const json_t *router, struct reach reach,
+    const char *route)
+{
+	struct name_list losers = {0};
+	char text[TEXT_SIZE] = "";
+	const json_t *host;
+	struct party user;
+	size_t i;
+
+	reach.from = &user;
+	for (i = 0; (host = path_host_at(r->mesh.status, i)) != NULL; i++) {
+		user = path_party(r->mesh.status, host, router);
+		if (!reply_is(router, "name", user.name) && is_lost(r, &reach))
+			name_list_add(&losers, user.name);
+	}
+	name_list_append(
+	    text, sizeof(text), "no pass line lets these use it", &losers);
+	if (losers.n > 0)
+		log_warnx("%s closes %s to some hosts%s", r->file, route, text);
+}
+
+/* An administrator who opens only some ports of the internet easily forgets DNS. */
+static void
+review_exit_dns(
+    const struct review *r, const json_t *router, struct reach reach)
+{
+	struct query q = {.to.addr = dns_service_addr(4),
+	    .router = *reach.router,
+	    .proto = IPPROTO_UDP,
+	    .port = DNS_PORT};
+	struct name_list losers = {0};
+	char text[TEXT_SIZE] = "";
+	const json_t *host;
+	size_t i;
+
+	reach.from = &q.from;
+	for (i = 0; (host = path_host_at(r->mesh.status, i)) != NULL; i++) {
+		q.from = path_party(r->mesh.status, host, router);
+		if (!reply_is(router, "name", q.from.name) &&
+		    !reply_has_text(host, "gateway") &&
+		    rules_reach(r->rules, &reach) &&
+		    rules_verdict(r->rules, &q) == 0)
+			name_list_add(&losers, q.from.name);
+	}
+	name_list_append(text, sizeof(text),
+	    "let these pass to udp and tcp 53 of `internet`", &losers);
+	if (losers.n > 0)
+		log_warnx("%s closes the nameserver of the exit node %s%s",
+		    r->file, q.router.name, text);
+}
+
+static void
+review_route(
+    const struct review *r, const json_t *offer, const struct ipnet *net)
+{
+	const json_t *status = r->mesh.status;
+	const json_t *router = path_find_name(status, reply_raw(offer, "name"));
+	const struct party by = path_party(status, router, router);
+	const struct reach inward = {.to_net = net, .router = &by};
+	char buf[IPNET_STRLEN], route[TEXT_SIZE];
+	const char *prefix = net->bits == 0 ? "internet" : ipnet_str(net, buf);
+
+	if ((r->mesh.signed_rules == NULL && router != status) ||
+	    reply_is(router, "state", "left"))
+		return;
+	if (net->bits == 0)
+		snprintf(route, sizeof(route), "the exit node %s", by.name);
+	else
+		snprintf(route, sizeof(route), "the route %s of %s", prefix,
+		    by.name);
+	if (!path_may_route(status, r->mesh.signed_rules, router, net))
+		log_warnx("%s cuts off %s; to keep it, name %s after `via`",
+		    r->file, route, by.name);
+	else if (!rules_reach(r->rules, &inward))
+		log_warnx("%s cuts off %s; to keep it, add \"network NAME %s "
+			  "via %s\" and \"pass from any to @NAME\"",
+		    r->file, route, prefix, by.name);
+	else
+		review_users(r, router, inward, route);
+	if (net->bits == 0)
+		review_exit_dns(r, router, inward);
+	if (net->bits != 0 && r->mesh.signed_rules != NULL &&
+	    reply_is_true(offer, "no_snat") &&
+	    is_lost(r, &(struct reach){.from_net = net}))
+		log_warnx("%s lets the machines of %s open no connection; to "
+			  "keep that, add a pass line from their network",
+		    r->file, prefix);
+}
+
+static void
+review_device(const struct review *r, const json_t *device)
+{
+	const json_t *status = r->mesh.status;
+	const json_t *gateway = path_find_name(
+	    status, reply_raw(device, "gateway"));
+	const struct query dns = {path_party(status, device, gateway),
+	    path_party(status, gateway, gateway), .proto = IPPROTO_UDP,
+	    .port = DNS_PORT};
+	const char *name = dns.from.name;
+
+	if (r->mesh.signed_rules == NULL && gateway != status)
+		return;
+	if (!rules_reach(r->rules, &(struct reach){.from = &dns.from}))
+		log_warnx("%s cuts off the device %s; to keep it, add a line "
+			  "like \"pass from %s to %s\"",
+		    r->file, name, name, dns.to.name);
+	else if (rules_verdict(r->rules, &dns) == 0 &&
+		 (r->present == NULL || rules_verdict(r->present, &dns) != 0))
+		log_warnx(
+		    "%s cuts off the DNS of the device %s, but only if you "
+		    "added it with the gateway's overlay address as --dns; in "
+		    "that case, add \"pass from %s to %s udp 53\"",
+		    r->file, name, name, dns.to.name);
+}
+
+static void
+review(struct review *r, const json_t *status)
+{
+	const json_t *offers = json_object_get(status, "routers"), *x;
+	const json_t *devices = json_object_get(status, "devices");
+	struct ipnet net;
+	size_t i, k;
+
+	r->mesh.status = status;
+	rules_observe(
+	    r->rules, &(struct rules_observer){review_word, review_test, r});
+	for (i = 0; (x = json_array_get(offers, i)) != NULL; i++)
+		for (k = 0; path_prefix_at(x, k, &net); k++)
+			if (net.bits != 0 || net.ip.len == 4)
+				review_route(r, x, &net);
+	for (i = 0; (x = json_array_get(devices, i)) != NULL; i++)
+		review_device(r, x);
+}
+
+static void
+ask_and_review(struct review *r, int fd, const char *user)
+{
+	json_t *status;
+	char *answer;
+	size_t len;
+
+	if (become_user(user) == -1 ||
+	    client_ask(fd, "status", CONTROL_ANSWER_MAX, CLIENT_TIMEOUT,
+		&answer, &len) == -1)
+		_exit(1);
+	status = json_loadb(answer, len, 0, NULL);
+	if (json_object_get(status, "routers") == NULL)
+		_exit(1);
+	review(r, status);
+	_exit(0);
+}
+
+bool
+rules_have_same_text(const struct rules *a, const struct rules *b)
+{
+	size_t a_len, b_len;
+	const char *a_text = rules_text(a, &a_len);
+	const char *b_text = rules_text(b, &b_len);
+
+	return a_len == b_len && memcmp(a_text, b_text, a_len) == 0;
+}
+
+static void
+review_version(const struct review *r)
+{
+	if (r->present != NULL && r->mesh.signed_rules != NULL &&
+	    r->rules->version <= r->present->version &&
+	    !rules_have_same_text(r->rules, r->present))
+		log_warnx("%s differs from the rules in force; raise its "
+			  "version above %u",
+		    r->file, r->present->version);
+}
+
+void
+rules_review(const struct conf *c, const struct options *o, const char *file,
+    const struct rules *rules)
+{
+	struct review r = {file, rules, .mesh.is_proposal = true};
+	char interface[IFNAMSIZ];
+	struct saved_rules saved;
+	int fd, result;
+	pid_t pid;
+
+	daemon_guess_interface(c, o, interface);
+	if (geteuid() != 0 || (fd = client_connect(pool_printf(
+				   RUN_DIR "/%s.sock", interface))) == -1)
+		return;
+	saved_rules_read(interface, &saved);
+	/* Any other file can only be meant for --rules-file. */
+	if (rules->version != 0 && saved_admins_exist(interface)) {
+		r.mesh.signed_rules = rules;
+		r.present = &saved.signed_rules;
+	} else {
+		r.mesh.local_rules = rules;
+		r.present = &saved.local;
+	}
+	if (r.present->head == NULL)
+		r.present = NULL;
+	/* The successor of a retired key may sign any version. */
+	if (!saved.signer_is_retired)
+		review_version(&r);
+	if ((pid = fork()) == 0)
+		ask_and_review(&r, fd, c->user);
+	close(fd);
+	if (pid == -1 || waitpid(pid, &result, 0) == -1 || result != 0)
+		log_warnx("cannot compare %s with the mesh: the daemon does "
+			  "not answer, or is of an older release; restart it",
+		    file);
+}

@@ -1,0 +1,487 @@
+/*
+ * The nftables chains that redirect DNS queries: man/dns.md, How it works. resolv.conf is
+ * not changed, so this works with every resolver and leaves nothing to undo after a crash.
+ */
+#include <string.h>
+
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/launch/launch_int.h"
+
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
+#include <linux/rtnetlink.h>
+
+/* Each of these sets is a flag, which is set while it contains the packet's family. */
+#define READY_SET	   "dns_ready"
+#define DROPPED_SET	   "dns_dropped"
+#define DROPPED_TIMEOUT_MS (120 * 1000)
+#define TYPE_NFPROTO	   2 /* nft(8) prints the elements by this type. */
+
+#define CONTAINERS_CHAIN  "dns_containers"
+#define UDP_LENGTH_OFFSET 4
+#define UDP_HEADER_LEN	  8
+#define DNS_FLAGS_OFFSET  (UDP_HEADER_LEN + 2)
+#define RECURSION_DESIRED 0x01
+
+static const struct port_range dns_port = {DNS_PORT, DNS_PORT},
+			       dns_over_tls = {853, 853};
+static const uint8_t transports[] = {IPPROTO_UDP, IPPROTO_TCP};
+static const struct ipnet unique_local = {{16, {0xfc}}, 7};
+
+static void
+accept_links_named(struct nft *n, const char *c, const char *prefix)
+{
+	nft_rule(n, c);
+	nft_load(n, "meta", OIF);
+	nft_cmp(n, NFT_CMP_EQ, prefix, strlen(prefix));
+	accept_packet(n);
+}
+
+/* Accept queries for this host's containers. An uplink can be a bridge too, so a network of
+ * Docker Compose needs both its usual name, "br-" and a hexadecimal id, and its usual addresses. */
+static void
+containers_chain(struct nft *n)
+{
+	static const struct ipnet docker_pool = {{4, {172, 16}}, 12};
+	const char *digit;
+
+	nft_chain(n, "dns_compose", NULL, 0, 0);
+	for (digit = "0123456789abcdef"; *digit != '\0'; digit++)
+		accept_links_named(
+		    n, "dns_compose", (char[]){'b', 'r', '-', *digit, '\0'});
+	nft_chain(n, CONTAINERS_CHAIN, NULL, 0, 0);
+	accept_links_named(n, CONTAINERS_CHAIN, "docker");
+	accept_links_named(n, CONTAINERS_CHAIN, "podman");
+	rule_for_nets(n, CONTAINERS_CHAIN, true, &docker_pool, 1);
+	nft_verdict(n, NFT_JUMP, "dns_compose");
+}
+
+static void
+accept_container_queries(struct nft *n, const char *c)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(transports); i++) {
+		nft_rule(n, c);
+		nft_match_port(n, transports[i], true, dns_port);
+		nft_verdict(n, NFT_JUMP, CONTAINERS_CHAIN);
+	}
+}
+
+void
+kill_switch_dns(struct nft *n, const char *c, const struct policy *pol)
+{
+	const struct ipaddr *dns = &pol->ranges.dns;
+	size_t i;
+
+	containers_chain(n);
+	accept_container_queries(n, c);
+	/*
+	 * The output hook still sees the interface from before the redirection.
+	 * A query that is addressed to a private nameserver anyway is not
+	 * redirected.
+	 */
+	if (dns->len != 0) {
+		nft_rule(n, c);
+		match_destination(n, dns);
+		if (!in_private_nets(dns))
+			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+		accept_packet(n);
+	}
+	if (pol->dns_port != 0) {
+		nft_rule(n, c);
+		match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+		match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_EQ, RTN_LOCAL);
+		accept_packet(n);
+	}
+	for (i = 0; i < 2 * sizeof(transports); i++) {
+		nft_rule(n, c);
+		nft_match_port(n, transports[i / 2], true,
+		    i % 2 ? dns_over_tls : dns_port);
+		nft_verdict(n, NFT_GOTO, "refuse");
+	}
+}
+
+static void
+declare_flag(struct nft *n, const char *set, uint32_t timeout_ms)
+{
+	const uint32_t timeout[2] = {0, htonl(timeout_ms)};
+
+	nft_message(n, NFT_MSG_NEWSET, NLM_F_CREATE);
+	nft_str(n, NFTA_SET_NAME, set);
+	nft_u32(n, NFTA_SET_KEY_TYPE, TYPE_NFPROTO);
+	nft_u32(n, NFTA_SET_KEY_LEN, 1);
+	nft_u32(n, NFTA_SET_ID, ++n->set);
+	nft_u32(n, NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
+	nft_attr(n, NFTA_SET_TIMEOUT, timeout, sizeof(timeout));
+}
+
+/* In older kernels, a rule cannot delete from a set. */
+static bool
+can_clear_flags(void)
+{
+	return kernel_is_at_least("5.4");
+}
+
+static void
+change_flag(struct nft *n, const char *set, bool on)
+{
+	nft_load(n, "meta", NFT_META_NFPROTO);
+	nft_expr(n, "dynset");
+	nft_str(n, NFTA_DYNSET_SET_NAME, set);
+	nft_u32(n, NFTA_DYNSET_OP,
+	    on ? NFT_DYNSET_OP_UPDATE : NFT_DYNSET_OP_DELETE);
+	nft_u32(n, NFTA_DYNSET_SREG_KEY, NFT_REG_1);
+}
+
+static void
+match_flag(struct nft *n, const char *set, bool on)
+{
+	nft_load(n, "meta", NFT_META_NFPROTO);
+	nft_expr(n, "lookup");
+	nft_str(n, NFTA_LOOKUP_SET, set);
+	nft_u32(n, NFTA_LOOKUP_SREG, NFT_REG_1);
+	nft_u32(n, NFTA_LOOKUP_FLAGS, on ? 0 : NFT_LOOKUP_F_INV);
+}
+
+static struct port_range
+forwarder_port(const struct policy *pol)
+{
+	return (struct port_range){pol->dns_port, pol->dns_port};
+}
+
+static void
+rule_for_signal(
+    struct nft *n, const struct policy *pol, uid_t user, enum dns_signal what)
+{
+	rule_for_iface(n, "dns_own", OIF, NFT_CMP_EQ, "lo");
+	nft_match_port(n, IPPROTO_UDP, true, forwarder_port(pol));
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, UDP_LENGTH_OFFSET, 2);
+	nft_cmp(n, NFT_CMP_EQ,
+	    &(uint16_t){htons((uint16_t)(UDP_HEADER_LEN + what))}, 2);
+	match_user(n, user);
+}
+
+/* Only this host and redirected queries reach the forwarder's port. While the daemon is
+ * stopped, any user could bind that port, and must not be able to answer from it. */
+static void
+protect_port(struct nft *n, const struct policy *pol, uid_t user)
+{
+	const char *c = "dns_input";
+	size_t i;
+
+	nft_chain(n, c, "filter", NF_INET_LOCAL_IN, MANGLE);
+	rule_for_iface(n, c, IIF, NFT_CMP_EQ, "lo");
+	accept_packet(n);
+	accept_replies(n, c);
+	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	accept_packet(n);
+	nft_chain(n, "dns_own", "filter", NF_INET_LOCAL_OUT, MANGLE);
+	for (i = 0; i < sizeof(transports); i++) {
+		nft_rule(n, c);
+		nft_match_port(n, transports[i], true, forwarder_port(pol));
+		nft_verdict(n, NF_DROP, NULL);
+
+		nft_rule(n, "dns_own");
+		nft_match_port(n, transports[i], false, forwarder_port(pol));
+		nft_load(n, "meta", NFT_META_SKUID);
+		nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(uint32_t));
+		nft_load(n, "meta", NFT_META_SKUID);
+		nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){user}, sizeof(uint32_t));
+		nft_verdict(n, NF_DROP, NULL);
+	}
+}
+
+static void
+track_readiness(struct nft *n, const struct policy *pol, uid_t user)
+{
+	declare_flag(n, READY_SET, DNS_READY_TIMEOUT_MS);
+	rule_for_signal(n, pol, user, DNS_SIGNAL_READY);
+	change_flag(n, READY_SET, true);
+	rule_for_signal(n, pol, user, DNS_SIGNAL_NOT_READY);
+	change_flag(n, READY_SET, false);
+}
+
+/* A query sets a flag before the chains of other programs, and clears it after them. */
+static void
+detect_firewall(struct nft *n, const struct policy *pol, uid_t user)
+{
+	int is_before;
+
+	declare_flag(n, DROPPED_SET, DROPPED_TIMEOUT_MS);
+	for (is_before = 0; is_before < 2; is_before++) {
+		const char *c = is_before ? "dns_arrived" : "dns_passed";
+
+		nft_chain(n, c, "filter", NF_INET_LOCAL_IN,
+		    is_before ? FILTER - 1 : AFTER_FIREWALLS);
+		rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
+		nft_match_port(n, IPPROTO_UDP, true, forwarder_port(pol));
+		change_flag(n, DROPPED_SET, is_before);
+	}
+	rule_for_signal(n, pol, user, DNS_SIGNAL_FIREWALL_TEST);
+	match_flag(n, DROPPED_SET, true);
+	nft_verdict(n, NF_DROP, NULL);
+}
+
+/* Can the members' queries go straight to --dns while the forwarder is stopped? */
+static bool
+has_direct_nameserver(const struct policy *pol)
+{
+	return pol->ranges.dns.len == pol->overlay.ip.len &&
+	       !ipaddr_is_loopback(&pol->ranges.dns) &&
+	       (pol->dns_port == 0 || can_clear_flags());
+}
+
+static void
+rule_for_service(struct nft *n, const struct policy *pol, uint8_t transport)
+{
+	const struct ipaddr service = dns_service_addr(pol->overlay.ip.len);
+
+	rule_for_iface(n, "dns_service", IIF, NFT_CMP_EQ, pol->interface);
+	match_destination(n, &service);
+	nft_match_port(n, transport, true, dns_port);
+}
+
+static void
+bypass_stopped_forwarder(struct nft *n, const struct policy *pol)
+{
+	const struct ipaddr *to = &pol->ranges.dns,
+			    service = dns_service_addr(to->len);
+	const char *const c = "dns_service_source";
+	size_t i;
+
+	for (i = 0; i < sizeof(transports); i++) {
+		rule_for_service(n, pol, transports[i]);
+		if (pol->dns_port != 0)
+			match_flag(n, READY_SET, false);
+		load_value(n, NFT_REG_1, to->b, to->len);
+		translate_destination(n, to->len);
+	}
+	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
+	nft_rule(n, c);
+	match_destination(n, to);
+	nft_load(n, "ct", to->len == 4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
+	nft_attr(n, NFTA_CT_DIRECTION, &(uint8_t){IP_CT_DIR_ORIGINAL}, 1);
+	nft_cmp(n, NFT_CMP_EQ, service.b, service.len);
+	nft_expr(n, "masq");
+}
+
+/* The host's own port 53 stays free for a different nameserver. */
+static void
+serve_members(struct nft *n, const struct policy *pol)
+{
+	size_t i;
+
+	nft_chain(n, "dns_service", "nat", NF_INET_PRE_ROUTING, DSTNAT - 20);
+	if (has_direct_nameserver(pol))
+		bypass_stopped_forwarder(n, pol);
+	for (i = 0; pol->dns_port != 0 && i < sizeof(transports); i++) {
+		rule_for_service(n, pol, transports[i]);
+		load_value(n, NFT_REG_1, &(uint16_t){htons(pol->dns_port)}, 2);
+		nft_expr(n, "redir");
+		nft_u32(n, NFTA_REDIR_REG_PROTO_MIN, NFT_REG_1);
+	}
+}
+
+/* The chain that sends queries straight to a nameserver. */
+static void
+direct_chain(struct nft *n, const struct ipaddr *to)
+{
+	size_t i;
+
+	nft_chain(n, "dns_direct", NULL, 0, 0);
+	for (i = 0; i < sizeof(transports); i++) {
+		nft_rule(n, "dns_direct");
+		nft_match(n, "meta", NFT_META_NFPROTO,
+		    to->len == 4 ? NFPROTO_IPV4 : NFPROTO_IPV6);
+		nft_match_port(n, transports[i], true, dns_port);
+		load_value(n, NFT_REG_1, to->b, to->len);
+		translate_destination(n, to->len);
+	}
+}
+
+/* The new destination is the packet's source, because a socket that is bound to the
+ * uplink cannot reach loopback. */
+static void
+redirect_to_forwarder(struct nft *n, const char *c, uint16_t port)
+{
+	size_t i;
+
+	for (i = 0; i < 2 * sizeof(transports); i++) {
+		const uint8_t len = i % 2 ? 16 : 4;
+
+		nft_rule(n, c);
+		nft_match_port(n, transports[i / 2], true, dns_port);
+		nft_load_addr(n, len, false);
+		load_value(n, NFT_REG_2, &(uint16_t){htons(port)}, 2);
+		translate_destination(n, len);
+		nft_u32(n, NFTA_NAT_REG_PROTO_MIN, NFT_REG_2);
+	}
+}
+
+/* Accept queries to members and to their networks. Before routing, look the route up. */
+static void
+accept_mesh_queries(
+    struct nft *n, const char *c, const struct policy *pol, bool is_routed)
+{
+	const struct ipnet *nets[] = {
+	    private_nets, &unique_local, &pol->overlay};
+	size_t i;
+
+	for (i = 0; i < sizeof(nets) / sizeof(nets[0]); i++) {
+		rule_for_nets(n, c, true, nets[i], i == 0 ? PRIVATE_NETS : 1);
+		if (is_routed)
+			nft_load(n, "meta", OIF);
+		else
+			load_route(n, NFTA_FIB_F_DADDR, NFT_FIB_RESULT_OIFNAME);
+		nft_cmp(n, NFT_CMP_EQ, pol->interface, sizeof(pol->interface));
+		accept_packet(n);
+	}
+}
+
+/* A recursive resolver must reach the authoritative servers. The kill switch keeps its
+ * queries in the tunnel. */
+static void
+accept_iterative_queries(struct nft *n, const char *c)
+{
+	nft_rule(n, c);
+	nft_match_port(n, IPPROTO_UDP, true, dns_port);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, DNS_FLAGS_OFFSET, 1);
+	mask_bits(n, &(uint8_t){RECURSION_DESIRED}, 1);
+	nft_cmp(n, NFT_CMP_EQ, &(uint8_t){0}, 1);
+	accept_packet(n);
+}
+
+/* A query that can do without the forwarder goes there only while it is ready. */
+static void
+redirect_own_queries(struct nft *n, const struct policy *pol, uid_t user)
+{
+	const char *const c = "dns_output";
+
+	nft_chain(n, c, "nat", NF_INET_LOCAL_OUT, DSTNAT);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
+	accept_packet(n);
+	nft_rule(n, c);
+	match_user(n, user);
+	accept_packet(n);
+	accept_mesh_queries(n, c, pol, true);
+	accept_container_queries(n, c);
+	if (pol->ranges.dns.len != 0) {
+		nft_rule(n, c);
+		if (pol->dns_port != 0)
+			match_flag(n, READY_SET, false);
+		nft_verdict(n, NFT_JUMP, "dns_direct");
+	} else {
+		rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+		match_flag(n, READY_SET, false);
+		accept_packet(n);
+		accept_iterative_queries(n, c);
+	}
+	if (pol->dns_port != 0)
+		redirect_to_forwarder(n, c, pol->dns_port);
+}
+
+/* The prerouting hook cannot tell that a frame is bridged. A query is taken as bridged if
+ * its nameserver is on the same bridge, or if this host has no route back to its source. */
+static void
+accept_bridged_queries(struct nft *n, const char *c)
+{
+	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
+	load_route(n, NFTA_FIB_F_DADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(uint32_t));
+	accept_packet(n);
+	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
+	load_route(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
+	accept_packet(n);
+}
+
+/* Containers and a LAN bypass the local forwarder, so that no neighbour can reach it. */
+static void
+redirect_forwarded_queries(struct nft *n, const struct policy *pol)
+{
+	const char *const c = "dns_forward";
+
+	nft_chain(n, c, "nat", NF_INET_PRE_ROUTING, DSTNAT + 10);
+	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
+	accept_packet(n);
+	nft_rule(n, c);
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_EQ, RTN_LOCAL);
+	accept_packet(n);
+	if (kernel_tells_link_kinds())
+		accept_bridged_queries(n, c);
+	accept_mesh_queries(n, c, pol, false);
+	if (pol->ranges.dns.len == 0) {
+		nft_rule(n, c);
+		match_flag(n, READY_SET, false);
+		accept_packet(n);
+		accept_iterative_queries(n, c);
+	}
+	nft_rule(n, c);
+	nft_verdict(n, NFT_JUMP, "dns_direct");
+}
+
+/* Outside the tunnel, only a private nameserver on a directly connected network is asked. */
+static void
+guard_direct_queries(struct nft *n, const struct policy *pol, uid_t user,
+    const struct ipaddr *to)
+{
+	const char *c = "dns_source";
+	size_t i;
+
+	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	match_destination(n, to);
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	nft_expr(n, "masq");
+
+	nft_chain(n, c = "dns_guard", "filter", NF_INET_POST_ROUTING, FILTER);
+	nft_rule(n, c);
+	match_user(n, user);
+	accept_packet(n);
+	for (i = 0; i < sizeof(transports); i++) {
+		rule_for_iface(n, c, OIF, NFT_CMP_NEQ, pol->interface);
+		match_destination(n, to);
+		nft_match_port(n, transports[i], true, dns_port);
+		if (in_private_nets(to)) {
+			nft_load(n, "rt",
+			    to->len == 4 ? NFT_RT_NEXTHOP4 : NFT_RT_NEXTHOP6);
+			nft_cmp(n, NFT_CMP_NEQ, to->b, to->len);
+		} else
+			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+		nft_verdict(n, NF_DROP, NULL);
+	}
+}
+
+static void
+exit_user_chains(struct nft *n, const struct policy *pol, uid_t user)
+{
+	const struct ipaddr to = pol->ranges.dns.len != 0
+				     ? pol->ranges.dns
+				     : dns_service_addr(pol->overlay.ip.len);
+
+	direct_chain(n, &to);
+	redirect_own_queries(n, pol, user);
+	redirect_forwarded_queries(n, pol);
+	guard_direct_queries(n, pol, user, &to);
+}
+
+void
+dns_chains(struct nft *n, const struct policy *pol, uid_t user)
+{
+	const struct route_options *r = &pol->ranges;
+
+	if (pol->dns_port != 0)
+		protect_port(n, pol, user);
+	if (pol->dns_port != 0 &&
+	    (r->uses_exit_node || has_direct_nameserver(pol)))
+		track_readiness(n, pol, user);
+	if ((pol->dns_port != 0 || r->dns.len != 0) &&
+	    (r->is_exit_node || r->is_gateway)) {
+		serve_members(n, pol);
+		if (pol->dns_port != 0 && can_clear_flags())
+			detect_firewall(n, pol, user);
+	}
+	if (r->uses_exit_node && (pol->dns_port != 0 || r->dns.len != 0))
+		exit_user_chains(n, pol, user);
+}

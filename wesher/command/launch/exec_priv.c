@@ -1,0 +1,289 @@
+/*
+ * The operator's command becomes wesher-priv. Runs as root. The options in
+ * struct conf are checked; the environment is not, so wesher-priv gets a new
+ * one. The cluster key leaves this process only in a sealed memfd, which
+ * the gossip process gets and wesher-priv does not.
+ *
+ * A user who can replace the file wesher-priv becomes root. So it must belong
+ * to root, or to the owner of wesher itself, and nobody else may write to it.
+ * With --priv this holds for every directory above it, too.
+ */
+#include <sys/fsuid.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/command/launch/launch_int.h"
+
+#define INSTALLED_PRIV	  WESHER_LIBEXECDIR "/" PRIV_PROGRAM
+#define ENVIRON_BYTES_MAX 2048
+
+static int
+check_parents(const char *path, char *err, size_t errlen)
+{
+	char dir[PATH_MAX];
+	struct stat st;
+
+	if (strlcpy(dir, path, sizeof(dir)) >= sizeof(dir))
+		return -1;
+	do {
+		char *slash = strrchr(dir, '/');
+
+		slash[slash == dir ? 1 : 0] = '\0';
+		if (lstat(dir, &st) == -1 || !S_ISDIR(st.st_mode) ||
+		    st.st_uid != 0 || (st.st_mode & (S_IWGRP | S_IWOTH))) {
+			snprintf(err, errlen,
+			    "--priv %s: %s must belong to root and be writable "
+			    "only by root; move the program",
+			    path, dir);
+			return -1;
+		}
+	} while (dir[1] != '\0');
+	return 0;
+}
+
+int
+find_priv_check(
+    const char *path, const uid_t *also_owner, char *err, size_t errlen)
+{
+	struct stat st;
+
+	if (lstat(path, &st) == -1) {
+		snprintf(err, errlen, "%s: %s", path, strerror(errno));
+		return -1;
+	}
+	if (!S_ISREG(st.st_mode) || !(st.st_mode & S_IXUSR)) {
+		snprintf(err, errlen, "%s: expected a program", path);
+		return -1;
+	}
+	if (st.st_mode & (S_IWGRP | S_IWOTH)) {
+		snprintf(err, errlen,
+		    "%s is writable by others; try chmod go-w", path);
+		return -1;
+	}
+	if (st.st_uid != 0 &&
+	    (also_owner == NULL || st.st_uid != *also_owner)) {
+		snprintf(err, errlen, "%s must belong to %s; try chown", path,
+		    also_owner == NULL ? "root"
+				       : "root or the owner of wesher");
+		return -1;
+	}
+	return also_owner == NULL ? check_parents(path, err, errlen) : 0;
+}
+
+/*
+ * Where wesher-priv may be, relative to wesher's own executable: in a build
+ * tree, then where `make install` and distributions put it. So the two programs
+ * may be installed under a different PREFIX than they were built with, or moved
+ * together.
+ */
+static const char *const search_dirs[] = {
+    ".", "../libexec", "../libexec/wesher", "../lib/wesher"};
+
+/* Returns 0, or -1 if wesher-priv is in none of search_dirs. */
+static int
+find_near_wesher(char path[PATH_MAX])
+{
+	char exe[PATH_MAX], file[PATH_MAX + 64];
+	ssize_t n = readlink("/proc/self/exe", exe, sizeof(exe) - 1);
+	size_t i;
+
+	if (n <= 0 || exe[0] != '/')
+		return -1;
+	exe[n] = '\0';
+	*strrchr(exe, '/') = '\0';
+	for (i = 0; i < sizeof(search_dirs) / sizeof(search_dirs[0]); i++) {
+		snprintf(file, sizeof(file), "%s/%s/" PRIV_PROGRAM, exe,
+		    search_dirs[i]);
+		if (realpath(file, path) != NULL)
+			return 0;
+	}
+	return -1;
+}
+
+int
+find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
+    size_t errlen)
+{
+	static const uid_t root = 0;
+	struct stat self;
+
+	if (explicit != NULL) {
+		if (realpath(explicit, path) != NULL)
+			return find_priv_check(path, NULL, err, errlen);
+		snprintf(err, errlen, "--priv %s: %s: expected a program",
+		    explicit, strerror(errno));
+		return -1;
+	}
+	if (fstat(self_fd, &self) == -1) {
+		snprintf(err, errlen, "cannot examine wesher itself: %s",
+		    strerror(errno));
+		return -1;
+	}
+	/* Only the file is checked, because on Debian the group staff can write
+	 * to /usr/local. */
+	if (find_near_wesher(path) == 0)
+		return find_priv_check(path, &self.st_uid, err, errlen);
+	if (realpath(INSTALLED_PRIV, path) != NULL)
+		return find_priv_check(path, &root, err, errlen);
+	snprintf(err, errlen,
+	    PRIV_PROGRAM " is neither next to wesher nor in ../libexec or "
+			 "../lib/wesher from there, nor at " INSTALLED_PRIV
+			 ": install wesher again");
+	return -1;
+}
+
+/* The entry NAME=VALUE of a variable, or NULL. */
+static char *
+find_variable(char *const *envp, const char *name)
+{
+	size_t n = strlen(name);
+
+	for (; envp != NULL && *envp != NULL; envp++)
+		if (strncmp(*envp, name, n) == 0 && (*envp)[n] == '=')
+			return *envp;
+	return NULL;
+}
+
+const char *
+exec_priv_variable(char *const *envp, const char *name)
+{
+	const char *entry = find_variable(envp, name);
+
+	return entry == NULL ? NULL : entry + strlen(name) + 1;
+}
+
+int
+exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE])
+{
+	static const char *const kept[PRIV_ENVIRON_SIZE - 2] = {
+	    "TZ", "NOTIFY_SOCKET", "JOURNAL_STREAM"};
+	static char path[] = "PATH=" PROGRAM_DIRS;
+	size_t i, n = 0, bytes = sizeof(path);
+
+	out[n++] = path;
+	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+		if ((out[n] = find_variable(envp, kept[i])) != NULL &&
+		    (log_settings.uses_journal ||
+			strcmp(kept[i], "JOURNAL_STREAM") != 0))
+			bytes += strlen(out[n++]) + 1;
+	out[n] = NULL;
+	return bytes <= ENVIRON_BYTES_MAX ? 0 : -1;
+}
+
+static bool
+write_rules(int fd, const struct rules *r, size_t offset)
+{
+	return r->len == 0 ||
+	       pwrite(fd, r->head, r->len, (off_t)offset) == (ssize_t)r->len;
+}
+
+int
+exec_priv_memfd(const struct conf *c, const struct launch_access *a)
+{
+	const int seals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE |
+			  F_SEAL_SEAL;
+	int fd = memfd_create("wesher-conf", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	int saved;
+
+	if (fd == -1)
+		return -1;
+	if ((saved = -file_overwrite(fd, c, sizeof(*c))) == 0 &&
+	    (!write_rules(fd, &a->signed_rules, sizeof(*c)) ||
+		!write_rules(fd, &a->local, sizeof(*c) + a->signed_rules.len) ||
+		fcntl(fd, F_ADD_SEALS, seals) == -1))
+		saved = errno;
+	if (saved == 0)
+		return fd;
+	close(fd);
+	errno = saved;
+	return -1;
+}
+
+int
+exec_priv_with(enum exec_priv what, const struct conf *c,
+    const struct launch *l, char *const *envp, char *err, size_t errlen)
+{
+	char name[] = PRIV_PROGRAM, option[] = "--interface",
+	     start[] = "--start";
+	char interface[IFNAMSIZ], *env[PRIV_ENVIRON_SIZE];
+	char *argv[] = {name, option, interface, start, NULL};
+
+	strlcpy(interface, c->interface, sizeof(interface));
+	if (exec_priv_environ(envp, env) == -1) {
+		snprintf(err, errlen,
+		    "TZ or a supervisor's variable is too long; shorten it");
+		return -1;
+	}
+	/* Both daemons touch only a small part of their large tables, and a
+	 * huge page would cost 2 MB. */
+	(void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+	if (what == EXEC_START)
+		launch_prepare(c, l);
+	else
+		launch_remove(c, l->priv);
+	execve(l->priv, argv, env);
+	/* Without CAP_DAC_OVERRIDE, as under systemd, only the file system uid
+	 * 0 can run a program that is root's alone. execve(2) resets that uid. */
+	if (errno == EACCES) {
+		(void)setfsuid(0);
+		execve(l->priv, argv, env);
+	}
+	snprintf(err, errlen, "cannot run %s: %s; %s", l->priv, strerror(errno),
+	    errno == EACCES || errno == EPERM
+		? "check its mode, noexec, and any allow-list of programs"
+		: "install wesher again");
+	return -1;
+}
+
+int
+exec_priv(enum exec_priv what, const struct conf *c,
+    const struct exec_params *params, char *const *envp, char *err,
+    size_t errlen)
+{
+	char path[PATH_MAX];
+	struct launch l = {.priv = path,
+	    .config_file = params->config_file,
+	    .has_own_name = c->has_own_name,
+	    .on_locked = params->on_locked,
+	    .on_ready = params->on_ready,
+	    .notify = exec_priv_variable(envp, "NOTIFY_SOCKET"),
+	    .userspace = exec_priv_variable(
+		envp, "WG_QUICK_USERSPACE_IMPLEMENTATION")};
+
+	/*
+	 * wesher-priv must not inherit foreign descriptors, such as make's job
+	 * pipes. They are closed only after the options were read, because a
+	 * key file may be /dev/fd/63.
+	 */
+	closefrom(STDERR_FILENO + 1);
+	if ((l.gossip_fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)) ==
+	    -1) {
+		snprintf(err, errlen,
+		    "cannot open /proc/self/exe: %s; mount /proc",
+		    strerror(errno));
+		return -1;
+	}
+	if (find_priv(params->priv, l.gossip_fd, path, err, errlen) == -1)
+		return -1;
+	if (params->access != NULL)
+		l.access = *params->access;
+	if (what == EXEC_START &&
+	    (l.conf_fd = exec_priv_memfd(c, &l.access)) == -1) {
+		snprintf(err, errlen,
+		    "cannot pass on the options: %s; memfd_create(2) requires "
+		    "Linux 3.17 and some free memory",
+		    strerror(errno));
+		return -1;
+	}
+	return exec_priv_with(what, c, &l, envp, err, errlen);
+}

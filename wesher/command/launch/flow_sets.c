@@ -1,0 +1,89 @@
+/* The nftables sets in which packets record their flows. */
+#include "wesher/command/launch/launch_int.h"
+
+/* nft(8) prints a set's key by these types, which have six bits each. */
+enum {
+	TYPE_IPV4 = 7,
+	TYPE_IPV6 = 8,
+	TYPE_PROTOCOL = 12,
+	TYPE_PORT = 13,
+	TYPE_BITS = 6
+};
+
+void
+flow_set(struct nft *n, const char *name, const struct flow_limits *limits,
+    uint8_t addrlen, bool has_port)
+{
+	const uint32_t addr = addrlen == 4 ? TYPE_IPV4 : TYPE_IPV6;
+	const uint32_t type = (addr << TYPE_BITS | addr) << TYPE_BITS |
+			      TYPE_PROTOCOL;
+	const uint32_t timeout_ms[2] = {0, htonl(limits->timeout * 1000)};
+	const struct {
+		struct nlattr head;
+		uint32_t value;
+	} size = {{sizeof(size), NFTA_SET_DESC_SIZE}, htonl(limits->size)};
+
+	nft_message(n, NFT_MSG_NEWSET, NLM_F_CREATE);
+	nft_str(n, NFTA_SET_NAME, name);
+	nft_u32(n, NFTA_SET_ID, ++n->set);
+	nft_u32(n, NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
+	nft_u32(n, NFTA_SET_KEY_TYPE,
+	    has_port ? type << TYPE_BITS | TYPE_PORT : type);
+	nft_u32(n, NFTA_SET_KEY_LEN, 2U * addrlen + (has_port ? 8 : 4));
+	nft_attr(n, NFTA_SET_TIMEOUT, timeout_ms, sizeof(timeout_ms));
+	/* By default the kernel would scan the set every second. */
+	nft_u32(n, NFTA_SET_GC_INTERVAL, limits->gc_interval * 1000);
+	nft_attr(n, NFTA_SET_DESC | NLA_F_NESTED, &size, sizeof(size));
+}
+
+static void
+load_field(
+    struct nft *n, uint32_t reg, uint32_t base, uint32_t offset, uint32_t len)
+{
+	nft_expr(n, "payload");
+	nft_u32(n, NFTA_PAYLOAD_DREG, reg);
+	nft_u32(n, NFTA_PAYLOAD_BASE, base);
+	nft_u32(n, NFTA_PAYLOAD_OFFSET, offset);
+	nft_u32(n, NFTA_PAYLOAD_LEN, len);
+}
+
+void
+flow_load_addr(struct nft *n, uint8_t addrlen, bool destination)
+{
+	load_field(n, NFT_REG32_00 + addrlen / 4U, NFT_PAYLOAD_NETWORK_HEADER,
+	    (addrlen == 4 ? 12U : 8U) + destination * addrlen, addrlen);
+}
+
+void
+flow_load_service(
+    struct nft *n, uint8_t addrlen, bool has_port, bool destination)
+{
+	const uint32_t reg = NFT_REG32_00 + 2 * (addrlen / 4U);
+
+	nft_expr(n, "meta");
+	nft_u32(n, NFTA_META_DREG, reg);
+	nft_u32(n, NFTA_META_KEY, NFT_META_L4PROTO);
+	if (has_port)
+		load_field(n, reg + 1, NFT_PAYLOAD_TRANSPORT_HEADER,
+		    destination * 2U, 2);
+}
+
+void
+flow_update(struct nft *n, const char *set)
+{
+	nft_expr(n, "dynset");
+	nft_str(n, NFTA_DYNSET_SET_NAME, set);
+	nft_u32(n, NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE);
+	nft_u32(n, NFTA_DYNSET_SREG_KEY, NFT_REG_1);
+}
+
+void
+flow_counter(struct nft *n, uint16_t type)
+{
+	const struct {
+		struct nlattr head;
+		char name[sizeof("counter")];
+	} counter = {{sizeof(counter), NFTA_EXPR_NAME}, "counter"};
+
+	nft_attr(n, type | NLA_F_NESTED, &counter, sizeof(counter));
+}

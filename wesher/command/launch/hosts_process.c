@@ -1,0 +1,114 @@
+/* Starts wesher-hosts(8). It keeps uid 0, so it must inherit no capability,
+ * group, variable or terminal, and only the descriptors of enum hosts_fd. */
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <grp.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/command/launch/launch_int.h"
+
+#define PROGRAM	   "wesher-hosts"
+#define HOSTS_LOCK RUN_DIR "/hosts.lock"
+#define SPARE_FDS  4
+
+/* Find wesher-hosts next to wesher-priv, whose file and directory were already
+ * checked. */
+static bool
+find_program(const char *priv, char path[PATH_MAX])
+{
+	struct stat st, checked;
+
+	snprintf(path, PATH_MAX, "%.*s/" PROGRAM,
+	    (int)(strrchr(priv, '/') - priv), priv);
+	if (lstat(path, &st) == -1 || stat(priv, &checked) == -1)
+		return false;
+	errno = EPERM;
+	return S_ISREG(st.st_mode) && !(st.st_mode & (S_IWGRP | S_IWOTH)) &&
+	       (st.st_uid == 0 || st.st_uid == checked.st_uid);
+}
+
+/* Without CAP_CHOWN, only a member of a group can give it to a new file. */
+static void
+join_group_of(const char *file)
+{
+	struct stat st;
+
+	if (fstatat(HOSTS_FD_DIR, file, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    st.st_gid != getegid())
+		(void)setgroups(1, &st.st_gid);
+}
+
+/* The command has reserved the low descriptor numbers, so dup2(2) overwrites
+ * nothing that is needed. */
+static _Noreturn void
+exec_hosts(char *path, const int fds[HOSTS_FD_END], struct hosts_setup *s)
+{
+	char name[] = PROGRAM, *argv[] = {name, s->interface, NULL};
+	const int null = open("/dev/null", O_RDWR);
+	int fd;
+
+	for (fd = 0; fd < HOSTS_FD_END; fd++)
+		if (dup2(fd < HOSTS_FD_SOCKET || fds[fd] == -1 ? null : fds[fd],
+			fd) == -1)
+			_exit(1);
+	closefrom(HOSTS_FD_END);
+	(void)setsid();
+	privileges_drop_groups();
+	join_group_of(s->file);
+	(void)privileges_drop(&(struct runas){0, 0}, 0);
+	privileges_limit(HOSTS_FD_END + SPARE_FDS);
+	execve(path, argv, argv + 2);
+	_exit(1);
+}
+
+static void
+prepare_setup(
+    const struct policy *pol, struct hosts_setup *s, int fds[HOSTS_FD_END])
+{
+	s->overlay = pol->overlay;
+	strlcpy(s->interface, pol->interface, sizeof(s->interface));
+	strlcpy(s->domains, pol->hosts_domains, sizeof(s->domains));
+	strlcpy(s->own_name, pol->hostname, sizeof(s->own_name));
+	fds[HOSTS_FD_DIR] = owned_hosts_dir(ETC_DIR, s->file);
+	/* Only root may open the lock file, because whoever can open it can
+	 * lock it. */
+	fds[HOSTS_FD_LOCK] = open(
+	    HOSTS_LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fds[HOSTS_FD_LOCK] == -1)
+		fatal(HOSTS_LOCK);
+	fds[HOSTS_FD_LANDLOCK] = hosts_rules_make(
+	    fds[HOSTS_FD_DIR], HOSTS_FD_DIR, &s->sandbox);
+}
+
+void
+hosts_process_start(const struct policy *pol, const char *priv, int out[2])
+{
+	struct hosts_setup setup = {.version = HOSTS_VERSION};
+	int fds[HOSTS_FD_END], sv[2], fd;
+	char path[PATH_MAX];
+
+	prepare_setup(pol, &setup, fds);
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1 ||
+	    send(sv[0], &setup, sizeof(setup), 0) == -1 ||
+	    (out[1] = memfd_create(PROGRAM, MFD_CLOEXEC)) == -1)
+		fatal("cannot start " PROGRAM);
+	out[0] = sv[0];
+	fds[HOSTS_FD_SOCKET] = sv[1];
+	fds[HOSTS_FD_TABLE] = out[1];
+	if (!find_program(priv, path))
+		log_warnx("cannot run %s: %s; install wesher again, with the "
+			  "same owner for all programs, or try --no-etc-hosts",
+		    path, strerror(errno));
+	else if (fork() == 0)
+		exec_hosts(path, fds, &setup);
+	for (fd = HOSTS_FD_SOCKET; fd < HOSTS_FD_END; fd++)
+		if (fd != HOSTS_FD_TABLE)
+			close(fds[fd]);
+}

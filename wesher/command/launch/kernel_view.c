@@ -1,0 +1,99 @@
+/* What `wesher doctor` and `wesher status` read from the kernel without the daemon. */
+#include <string.h>
+
+#include "common/sys/sys.h"
+#include "wesher/command/launch/launch_int.h"
+
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/rtnetlink.h>
+
+/* The metrics of a mesh count down from its number: wesher-priv(8), Accepted prefixes. */
+#define METRICS_PER_MESH 3
+
+static void
+read_route(struct netlink_data d, void *arg)
+{
+	struct kernel_route *route = arg;
+	struct rtmsg m;
+	uint32_t ifindex;
+
+	if (!netlink_take(&d, &m, sizeof(m)))
+		return;
+	netlink_get(d, RTA_OIF, &ifindex, sizeof(ifindex));
+	netlink_get(d, RTA_TABLE, &route->table, sizeof(route->table));
+	if (if_indextoname(ifindex, route->interface) == NULL)
+		route->interface[0] = '\0';
+	route->is_local = m.rtm_type == RTN_LOCAL;
+	route->is_on_link = route->is_local ||
+			    (route->table == RT_TABLE_MAIN &&
+				netlink_find(d, RTA_GATEWAY).len == 0);
+}
+
+struct kernel_route
+kernel_route_to(const struct ipaddr *to, uint32_t uid)
+{
+	const struct rtmsg m = {.rtm_family = to->len == 4 ? AF_INET : AF_INET6,
+	    .rtm_dst_len = (uint8_t)(to->len * 8),
+	    .rtm_flags = to->len == 4 ? RTM_F_LOOKUP_TABLE : 0};
+	struct kernel_route route = {0};
+	struct netlink_request r;
+
+	netlink_begin(&r, RTM_GETROUTE, 0, &m, sizeof(m));
+	netlink_put(&r, RTA_DST, to->b, to->len);
+	netlink_put(&r, RTA_UID, &uid, sizeof(uid));
+	(void)netlink_send(NETLINK_ROUTE, &r, read_route, &route);
+	return route;
+}
+
+struct route_search {
+	uint32_t mesh;
+	unsigned found;
+};
+
+static void
+note_leftover_route(struct netlink_data d, void *arg)
+{
+	struct route_search *s = arg;
+	struct rtmsg m;
+	uint32_t table, metric;
+
+	if (!netlink_take(&d, &m, sizeof(m)) || m.rtm_protocol != RTNL_PROTOCOL)
+		return;
+	netlink_get(d, RTA_TABLE, &table, sizeof(table));
+	netlink_get(d, RTA_PRIORITY, &metric, sizeof(metric));
+	/* Accepted prefixes can have routes in that table too. */
+	if (table == EXIT_TABLE(s->mesh) && m.rtm_dst_len == 0)
+		s->found |= LEFTOVER_KILL_SWITCH;
+	else if (table == s->mesh || s->mesh - metric < METRICS_PER_MESH)
+		s->found |= LEFTOVER_ROUTES;
+}
+
+static bool
+has_table(const char *interface)
+{
+	const struct nfgenmsg m = {.nfgen_family = NFPROTO_INET};
+	char name[sizeof(NFT_TABLE_PREFIX) + IFNAMSIZ] = NFT_TABLE_PREFIX;
+	struct netlink_request r;
+
+	strlcat(name, interface, sizeof(name));
+	netlink_begin(
+	    &r, NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETTABLE, 0, &m, sizeof(m));
+	netlink_put(&r, NFTA_TABLE_NAME, name, strlen(name) + 1);
+	return netlink_send(NETLINK_NETFILTER, &r, NULL, NULL) == 0;
+}
+
+unsigned
+kernel_leftovers(const char *interface)
+{
+	const struct rtmsg ours = {.rtm_protocol = RTNL_PROTOCOL};
+	struct route_search s = {.mesh = mesh_number(interface)};
+	struct netlink_request r;
+
+	netlink_begin(&r, RTM_GETROUTE, NLM_F_DUMP, &ours, sizeof(ours));
+	(void)netlink_send(NETLINK_ROUTE, &r, note_leftover_route, &s);
+	if (has_table(interface))
+		s.found |= LEFTOVER_TABLE;
+	if (if_nametoindex(interface) != 0)
+		s.found |= LEFTOVER_INTERFACE;
+	return s.found;
+}

@@ -1,0 +1,360 @@
+/*
+ * The steps of a start that need no WireGuard interface, in order: see
+ * wesher-priv(8), The start. The command takes them as root, so this code is
+ * gone after its exec. It reads nothing from the network, and nothing that the
+ * gossip process can write.
+ */
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/launch/launch_int.h"
+#include "wesher/shared/state/state.h"
+
+#define SPARE_FDS 12 /* for netlink, resolv.conf and the C library */
+
+void
+launch_policy(const struct conf *c, struct policy *out)
+{
+	*out = (struct policy){
+	    .overlay = c->overlay,
+	    .overlay_addr = c->overlay_addr,
+	    .cluster_port = c->cluster_port,
+	    .wireguard_port = c->wireguard_port,
+	    .relay = {c->relay.first, c->relay.last},
+	    .mtu = c->mtu,
+	    .keepalive = c->keepalive,
+	    .forget_after = c->forget_after,
+	    .bind_addr = c->bind_addr,
+	    .advertise_addr = c->advertise_addr,
+	    .keep_interface = c->keep_interface,
+	    .no_etc_hosts = c->no_etc_hosts,
+	    .foreground = c->foreground,
+	    .allow_static = c->allow_static,
+	    /* An invitation has already made a new key. */
+	    .init = c->init && !c->invitation.is_set,
+	    .exclusive_net = c->exclusive_net,
+	    .log_level = c->log_level,
+	    .required_rules = c->required_rules,
+	    .requires_psk = c->requires_psk,
+	    .ranges = c->ranges,
+	};
+	strlcpy(out->hostname, c->hostname, sizeof(out->hostname));
+	strlcpy(out->interface, c->interface, sizeof(out->interface));
+	strlcpy(out->bind_iface, c->bind_iface, sizeof(out->bind_iface));
+	strlcpy(
+	    out->hosts_domains, c->hosts_domains, sizeof(out->hosts_domains));
+	conf_ports(c, &out->connect);
+	if (c->admission != ADMISSION_OFF)
+		out->admins = c->admins;
+	out->only_warn = c->admission == ADMISSION_WARN;
+}
+
+enum watched_kind { WATCHED_PROGRAM, WATCHED_SETTINGS, WATCHED_IDENTITY };
+
+static void __attribute__((format(printf, 3, 4))) watch_file(
+    struct handover_watched *w, enum watched_kind kind, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(w->path, sizeof(w->path), fmt, ap);
+	va_end(ap);
+	w->rekeys = kind == WATCHED_IDENTITY;
+	w->has_settings = kind == WATCHED_SETTINGS;
+}
+
+void
+launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
+    const char *keydir)
+{
+	struct handover_watched *w = h->watched;
+	char link[32], program[sizeof(w->path)];
+	ssize_t n;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", l->gossip_fd);
+	n = readlink(link, program, sizeof(program));
+	watch_file(w++, WATCHED_PROGRAM, "%s", l->priv);
+	watch_file(w++, WATCHED_PROGRAM, "%.*s", n < 0 ? 0 : (int)n, program);
+	/* These files have the options of the units and services. */
+	watch_file(w++, WATCHED_SETTINGS, "%s/default/wesher", etcdir);
+	watch_file(w++, WATCHED_SETTINGS, "%s/wesher/%s.env", etcdir,
+	    h->pol.interface);
+	watch_file(w++, WATCHED_SETTINGS, "%s/conf.d/wesher", etcdir);
+	if (l->config_file != NULL)
+		watch_file(w++, WATCHED_SETTINGS, "%s", l->config_file);
+	if (!l->has_own_name)
+		watch_file(w++, WATCHED_IDENTITY, "%s/hostname", etcdir);
+	watch_file(
+	    w++, WATCHED_IDENTITY, "%s/%s.key", keydir, h->pol.interface);
+	watch_file(w, WATCHED_SETTINGS, "%s", l->access.local_file);
+}
+
+/* Duplicate fd to a number above those that wesher-priv expects. */
+static int
+dup_above_reserved(int fd)
+{
+	if ((fd = fcntl(fd, F_DUPFD_CLOEXEC, HANDOVER_FD_END)) == -1)
+		fatal("descriptors");
+	return fd;
+}
+
+/* Occupy the numbers that wesher-priv expects with /dev/null, so that no other
+ * file gets one. */
+static void
+reserve_fds(void)
+{
+	const int null = dup_above_reserved(
+	    open("/dev/null", O_RDWR | O_CLOEXEC));
+	int fd;
+
+	for (fd = HANDOVER_FD_STRUCT; fd < HANDOVER_FD_END; fd++)
+		if (dup2(null, fd) == -1)
+			fatal("descriptors");
+}
+
+/* Move fd, unless it is -1, to the number that wesher-priv expects. */
+static void
+pass_fd(struct handover *h, enum handover_fd number, int fd)
+{
+	if (fd == -1)
+		return;
+	if (dup2(fd, (int)number) == -1)
+		fatal("descriptors");
+	close(fd);
+	h->given |= 1u << number;
+}
+
+static void
+start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
+{
+	struct child child = {.exe = l->gossip_fd};
+	char why[512];
+	int sv[2], logpipe[2];
+
+	if (runas_find(c->user, &child.user, why, sizeof(why)) == -1)
+		fatalx("%s", why);
+	child.dir = dirs_state(STATE_DIR, c, &child.user);
+	/* Lock first, so that the control socket of a running daemon is not
+	 * replaced. */
+	pass_fd(h, HANDOVER_FD_PIDFILE,
+	    pidfile_lock(RUN_DIR, c->interface, HANDOVER_FD_LOCK));
+	if (netns_save(RUN_DIR, c->interface) == -1)
+		fatal("cannot make a link in %s (is it full or read-only?)",
+		    RUN_DIR);
+	if (l->on_locked != NULL)
+		l->on_locked(c);
+	child.fds[PRIV_FD_CONF] = l->conf_fd;
+	child.fds[PRIV_FD_GO_STATE] = dirs_go_state(STATE_DIR, c->interface);
+	child.fds[PRIV_FD_UDP] = listen_cluster(c, SOCK_DGRAM);
+	child.fds[PRIV_FD_TCP] = listen_cluster(c, SOCK_STREAM);
+	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
+	child.fds[PRIV_FD_METRICS] = listen_metrics(c, c->hostname);
+	child.fds[PRIV_FD_FALLBACK] = listen_fallback(c, &h->pol.fallback_port);
+	h->pol.dns_port = listen_dns(
+	    c, &child.fds[PRIV_FD_DNS_UDP], &child.fds[PRIV_FD_DNS_TCP]);
+	/* The log pipe is non-blocking too, so that a full pipe cannot stall
+	 * the gossip process. */
+	if (seqpacket_pair(sv) == -1 ||
+	    pipe2(logpipe, O_CLOEXEC | O_NONBLOCK) == -1)
+		fatal("boundary");
+	pass_fd(h, HANDOVER_FD_BOUNDARY, sv[0]);
+	pass_fd(h, HANDOVER_FD_LOG, logpipe[0]);
+	child.fds[PRIV_FD_BOUNDARY] = sv[1];
+	child.fds[PRIV_FD_LOG] = logpipe[1];
+	h->user = child.user.uid;
+	if ((h->child = child_start(&child)) == -1)
+		fatal("fork");
+}
+
+static void
+make_sandbox(struct handover *h)
+{
+	const struct priv_rules rules = {.child = h->child,
+	    .resolv = handover_fd(h, HANDOVER_FD_RESOLV),
+	    .resolv_target = dirs_resolv_target(ETC_DIR),
+	    .syslog = handover_fd(h, HANDOVER_FD_SYSLOG),
+	    .uapi = HANDOVER_FD_UAPI};
+
+	pass_fd(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
+	if (h->sandbox.nfilter != 0)
+		h->layers |= PRIV_LAYER_SECCOMP;
+	if (h->sandbox.landlock != 0)
+		h->layers |= PRIV_LAYER_LANDLOCK;
+	else if (h->sandbox.nfilter != 0)
+		log_warnx("the kernel has no Landlock (Linux 5.13 with "
+			  "\"landlock\" in lsm=): continuing without it");
+}
+
+static void
+open_files(struct handover *h)
+{
+	const char *interface = h->pol.interface;
+	unsigned i;
+
+	pass_fd(h, HANDOVER_FD_KEY,
+	    priv_files_key(PRIV_DIR, interface, h->pol.init));
+	if (h->pol.admins.n > 0) {
+		pass_fd(h, HANDOVER_FD_EXPELLED,
+		    priv_files_expelled(PRIV_DIR, interface));
+		pass_fd(h, HANDOVER_FD_LEDGER,
+		    priv_files_ledger(PRIV_DIR, interface));
+		pass_fd(h, HANDOVER_FD_RULES,
+		    priv_files_rules(PRIV_DIR, interface));
+	}
+	pass_fd(h, HANDOVER_FD_RESOLV,
+	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
+	pass_fd(h, HANDOVER_FD_RESOLV_FILE,
+	    open(ETC_DIR "/resolv.conf", RESOLV_OPEN_FLAGS));
+	for (i = 0; i < HANDOVER_WATCHED_MAX; i++)
+		pass_fd(h, HANDOVER_FD_WATCHED + i,
+		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
+}
+
+static void
+start_hosts(struct handover *h, const char *priv)
+{
+	int fds[2];
+
+	if (h->pol.no_etc_hosts)
+		return;
+	hosts_process_start(&h->pol, priv, fds);
+	pass_fd(h, HANDOVER_FD_HOSTS, fds[0]);
+	pass_fd(h, HANDOVER_FD_NAMES, fds[1]);
+}
+
+static void
+append_rules(struct nft *file, const struct rules *r)
+{
+	if (r->head != NULL)
+		nft_append(file, r->head, r->len);
+}
+
+static void
+write_handover(
+    struct handover *h, const struct conf *c, const struct launch_access *a)
+{
+	const int fd = memfd_create("wesher-handover", MFD_CLOEXEC);
+	int err = fd == -1 ? -errno : 0;
+	struct nft file;
+
+	h->free_slot = a->free_slot;
+	if (a->psk != NULL)
+		memcpy(h->psk, a->psk, PSK_LEN);
+	nft_init(&file, h->pol.interface);
+	nft_append(&file, h, sizeof(*h));
+	h->at[HANDOVER_SIGNED_RULES] = (uint32_t)file.len;
+	append_rules(&file, &a->signed_rules);
+	h->at[HANDOVER_LOCAL_RULES] = (uint32_t)file.len;
+	append_rules(&file, &a->local);
+	h->at[HANDOVER_FORWARDING_CHAINS] = (uint32_t)file.len;
+	forwarding_chains(&file, &h->pol, h->user);
+	exit_off_chains(&file, h->pol.interface);
+	h->at[HANDOVER_FILTER_CHAINS] = (uint32_t)file.len;
+	filter_chains(&file, c);
+	h->at[HANDOVER_PARTS] = (uint32_t)file.len;
+	if (file.failed)
+		fatalx("out of memory");
+	memcpy(file.b, h, sizeof(*h));
+	if (err == 0)
+		err = file_overwrite(fd, file.b, file.len);
+	free(file.b);
+	if (err != 0)
+		fatalx("cannot pass on the options: %s", strerror(-err));
+	pass_fd(h, HANDOVER_FD_STRUCT, fd);
+}
+
+/* The last steps, after which the process can only execute wesher-priv. */
+static void
+hand_over(struct handover *h, const struct conf *c,
+    const struct launch_access *a, const struct runas *as)
+{
+	exit_off_prepare(&h->pol);
+	h->sandbox.caps = CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL);
+	/* The kernel binds WireGuard's port again whenever the link goes up. */
+	if (h->child != 0 && h->pol.wireguard_port < 1024)
+		h->sandbox.caps |= CAP_BIT(CAP_NET_BIND_SERVICE);
+	if (as->uid != 0)
+		h->layers |= PRIV_LAYER_USER;
+	else
+		privileges_drop_groups();
+	if (privileges_drop(as, h->sandbox.caps))
+		h->layers |= PRIV_LAYER_BOUND;
+	write_handover(h, c, a);
+	closefrom(HANDOVER_FD_END);
+	privileges_limit(HANDOVER_FD_END + SPARE_FDS);
+}
+
+static void
+begin_handover(struct handover *h, const struct conf *c)
+{
+	*h = (struct handover){.version = HANDOVER_VERSION, .size = sizeof(*h)};
+	reserve_fds();
+	(void)umask(022);
+	if (chdir("/") == -1)
+		fatal("/");
+	launch_policy(c, &h->pol);
+}
+
+void
+launch_remove(const struct conf *c, const char *priv)
+{
+	const struct runas as = privileges_user(0);
+	struct handover h;
+	int fd;
+
+	begin_handover(&h, c);
+	h.pol.ranges.uses_exit_node = false;
+	pass_fd(&h, HANDOVER_FD_PIDFILE,
+	    pidfile_lock(RUN_DIR, c->interface, HANDOVER_FD_LOCK));
+	start_hosts(&h, priv);
+	if ((fd = userspace_connect(UAPI_DIR, c->interface, 0)) >= 0)
+		pass_fd(&h, HANDOVER_FD_UAPI, fd);
+	hand_over(&h, c, &(struct launch_access){0}, &as);
+}
+
+void
+launch_prepare(const struct conf *c, const struct launch *from)
+{
+	struct launch l = *from;
+	struct handover h;
+	struct runas as;
+	const char *bad;
+
+	log_init(c->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
+	    (enum log_level)c->log_level, "wesher", -1);
+	l.gossip_fd = dup_above_reserved(l.gossip_fd);
+	l.conf_fd = dup_above_reserved(l.conf_fd);
+	begin_handover(&h, c);
+	if ((bad = launch_policy_error(&h.pol)) != NULL)
+		fatalx("cannot pass on the options: invalid %s", bad);
+	launch_watch(&h, &l, ETC_DIR, PRIV_DIR);
+	if (!c->foreground) {
+		pass_fd(&h, HANDOVER_FD_FRONT, background_fork(l.on_ready, c));
+		pass_fd(&h, HANDOVER_FD_SYSLOG, background_syslog());
+	} else if (l.on_ready != NULL)
+		pass_fd(&h, HANDOVER_FD_FRONT,
+		    background_when_ready(l.on_ready, c));
+	background_unblock_log();
+	pass_fd(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
+	pass_fd(&h, HANDOVER_FD_SIGNALS, background_signals());
+	start_gossip(&h, c, &l);
+	as = privileges_user(h.user);
+	open_files(&h);
+	start_hosts(&h, l.priv);
+	make_sandbox(&h);
+	/* Check before a userspace WireGuard is started: only wesher-priv would
+	 * remove its interface again. */
+	privileges_check();
+	pass_fd(&h, HANDOVER_FD_UAPI,
+	    userspace_prepare(c->interface, l.userspace, &h.made_link));
+	hand_over(&h, c, &l.access, &as);
+}

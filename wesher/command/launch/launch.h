@@ -1,0 +1,145 @@
+/*
+ * Starts the daemon. As root, the command prepares directories, sockets,
+ * sandboxes and nftables chains, starts the gossip process and wesher-hosts,
+ * and then executes wesher-priv. exec_priv() is the entry point.
+ */
+#ifndef WESHER_COMMAND_LAUNCH_LAUNCH_H
+#define WESHER_COMMAND_LAUNCH_LAUNCH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+
+/* background.c */
+
+/* Keep this process, and the daemon that it becomes, from waiting for the
+ * reader of standard error. */
+void background_unblock_log(void);
+
+/* exec_priv.c */
+
+/* Access rules and the secret of --psk-file. Zeros: there are none. */
+struct launch_access {
+	struct rules signed_rules, local;
+	bool free_slot; /* unused slot of the file of signed rules */
+	char local_file[PATH_MAX]; /* absolute path of the local rules */
+	const uint8_t *psk;
+};
+
+/* What wesher-priv is run for. */
+enum exec_priv {
+	EXEC_START,
+	EXEC_REMOVE /* clean up after a daemon that has crashed */
+};
+
+/* Parameters of a start that are not in struct conf. Each may be NULL. */
+struct exec_params {
+	const char *priv; /* the path that --priv gives */
+	const struct launch_access *access;
+	const char *config_file; /* an absolute path */
+	/* Runs as root in the daemon's process, once that has taken the lock. */
+	void (*on_locked)(const struct conf *c);
+	void (*on_ready)(const struct conf *c);
+};
+
+/*
+ * Execute wesher-priv. Returns (-1) only on failure, with a message in err. All
+ * descriptors but the standard ones are closed first. Then launch_prepare() or
+ * launch_remove() runs, whose errors end the process.
+ */
+int exec_priv(enum exec_priv what, const struct conf *c,
+    const struct exec_params *params, char *const *envp, char *err,
+    size_t errlen);
+
+/* The value of a variable in envp, or NULL. */
+const char *exec_priv_variable(char *const *envp, const char *name);
+
+/* exit_off.c */
+
+/* If that mesh uses an exit node, end the connections through it and refuse new ones. */
+void exit_off_block(const char *interface);
+void exit_off_unblock(const char *interface);
+
+/* kernel_view.c */
+
+struct kernel_route {
+	char interface[IFNAMSIZ]; /* empty if the packets are discarded */
+	uint32_t table;
+	bool is_local; /* The address is this host's. */
+	bool is_on_link; /* It is in a network of this host. */
+};
+
+/* Where would a packet of that user go? */
+struct kernel_route kernel_route_to(const struct ipaddr *to, uint32_t uid);
+
+#define LEFTOVER_INTERFACE   0x01
+#define LEFTOVER_ROUTES	     0x02
+#define LEFTOVER_TABLE	     0x04 /* of nftables, which only root can see */
+#define LEFTOVER_KILL_SWITCH 0x08
+
+/* Returns these bits for what the kernel has of that mesh. */
+unsigned kernel_leftovers(const char *interface);
+
+/* pidfile.c */
+
+enum pidfile_state {
+	PIDFILE_LIVE, /* *pidfd refers to the daemon */
+	PIDFILE_NONE, /* no daemon runs */
+	PIDFILE_ERROR /* errno */
+};
+
+/* Get a pidfd for the daemon of an interface. The kernel names the process, so that a
+ * stale or reused pid is never signalled. */
+enum pidfile_state
+pidfile_find(const char *rundir, const char *interface, int *pidfd);
+
+/* Does a daemon, of any release, run for that interface? */
+bool pidfile_is_held(const char *interface);
+
+/*
+ * Make this process the daemon of an interface: create rundir, lock the lock file as
+ * descriptor lock_fd, and write the pid file. Returns a descriptor of the pid file. Both
+ * must stay open. fatal()s if a daemon runs, and on errors.
+ *
+ * The process must not call the two functions above afterwards: closing any descriptor of
+ * the lock file releases the lock.
+ */
+int pidfile_lock(const char *rundir, const char *interface, int lock_fd);
+
+/* priv_files.c */
+
+/* The files of an interface in dir that wesher-priv writes. Descriptors are
+ * close-on-exec, and errors end the process with a message. */
+
+/* Generate and save a new WireGuard key. */
+void priv_files_new_key(const char *dir, const char *interface);
+
+/* Read a private key from a file of the open directory dir. 0, -ENOENT, -EINVAL
+ * (damaged, or accessible to others), or another -errno. */
+int keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN]);
+
+/* priv_task.c */
+
+/* Run wesher-priv's --remove or --new-key, parsing the options into c. Returns
+ * the exit status. */
+int priv_task_main(char *const argv[], struct conf *c);
+
+/* start_undo.c */
+
+/* A failed start must lose none of root's files. While a daemon is running
+ * these functions do nothing, because a second start then changes no file. */
+
+/* Restore the files that a killed start has replaced. Call it before reading them. */
+void start_undo_recover(const char *interface);
+/* Back up the files of the interface. From here on, exit(3) restores them. */
+void start_undo_begin(const char *interface);
+/* Has a file been deleted or replaced since start_undo_begin()? */
+bool start_undo_is_needed(void);
+/* Make the changes final, and drop the backup. */
+void start_undo_commit(void);
+
+#endif

@@ -1,0 +1,428 @@
+#ifndef WESHER_COMMAND_LAUNCH_LAUNCH_INT_H
+#define WESHER_COMMAND_LAUNCH_LAUNCH_INT_H
+
+#include <sys/types.h>
+
+#include <linux/netfilter/nf_conntrack_common.h>
+
+#include <limits.h>
+
+#include "common/nft/nft.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/command/launch/launch.h"
+#include "wesher/shared/lib/lib.h"
+
+/* background.c */
+
+/* A function that runs as root once the daemon is ready, and never after a
+ * failed start. */
+typedef void ready_hook(const struct conf *c);
+
+/* Each of these returns a descriptor that is close-on-exec. */
+
+/*
+ * Fork, and return a pipe in the background process. When a byte is written to
+ * the pipe, the front process calls hook, unless it is NULL, and exits with 0.
+ * If the pipe is closed first, it exits with 1. fatal()s.
+ */
+int background_fork(ready_hook *hook, const struct conf *c);
+/* The same for a daemon in the foreground: a helper process waits on the
+ * pipe. */
+int background_when_ready(ready_hook *hook, const struct conf *c);
+
+/* Block INT, TERM, HUP, USR1 and CHLD and return a non-blocking signalfd(2) of them;
+ * ignore PIPE. fatal()s. */
+int background_signals(void);
+
+/* A socket for syslogd(8), which wesher-priv connects; or -1. */
+int background_syslog(void);
+
+/* A socket that is connected to the supervisor at path (NOTIFY_SOCKET). -1 if path
+ * is NULL or unusable. */
+int background_notify(const char *path);
+
+/* forwarding.c, exit_chains.c, site_chains.c, filter_chains.c */
+
+/* The nftables chains that follow from the options. */
+
+/* Write the chains for a subnet router, gateway, exit node or kill switch, if
+ * any. user is the gossip process's uid. */
+void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Write the part of those chains that --exit-node needs. */
+void exit_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Write the part that redirects DNS queries. */
+void dns_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Append the kill switch's rules about DNS to its chain. */
+void kill_switch_dns(struct nft *n, const char *c, const struct policy *pol);
+/* Write the part that --no-snat needs. */
+void site_chains(struct nft *n, const struct policy *pol);
+/* Write the chains that all access rules share. */
+void filter_chains(struct nft *n, const struct conf *conf);
+
+/* Add the chain "refuse", which answers with a reset or an ICMP error. */
+void refuse_chain(struct nft *n);
+
+/* forward_counters.c */
+
+/* Write the chains that show whether a firewall drops what a router forwards. */
+void forward_counter_chains(struct nft *n, const struct policy *pol);
+
+/* flow_sets.c */
+
+struct flow_limits {
+	uint32_t size;
+	uint32_t timeout, gc_interval; /* s */
+};
+
+/* Add a set whose key has two addresses, a protocol and perhaps a port. */
+void flow_set(struct nft *n, const char *name, const struct flow_limits *limits,
+    uint8_t addrlen, bool has_port);
+/* nft_load_addr() loads the first address of a key, and these two load the rest. */
+void flow_load_addr(struct nft *n, uint8_t addrlen, bool destination);
+void flow_load_service(
+    struct nft *n, uint8_t addrlen, bool has_port, bool destination);
+/* Add the key to the set, or renew it. If the set is full, the rule ends here. */
+void flow_update(struct nft *n, const char *set);
+/* Count the packets of each key. Call this after flow_update() with NFTA_DYNSET_EXPR, and
+ * after flow_set() with NFTA_SET_EXPR, without which nft 0.9.8 crashes on a saved ruleset. */
+void flow_counter(struct nft *n, uint16_t type);
+
+/* chains.c */
+
+/* The priorities of hooks, as nft(8) names them. */
+enum { RAW = -300, MANGLE = -150, DSTNAT = -100, FILTER = 0, SRCNAT = 100 };
+#define AFTER_FIREWALLS 1000000
+
+/* Building blocks of rules. The key of an interface is IIF or OIF; that of
+ * conntrack is NFT_CT_STATE or NFT_CT_STATUS. */
+#define IIF NFT_META_IIFNAME
+#define OIF NFT_META_OIFNAME
+void match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name);
+void match_ct_bit(struct nft *n, uint32_t key, uint32_t bit);
+void load_value(struct nft *n, uint32_t reg, const void *p, size_t len);
+void mask_bits(struct nft *n, const void *bits, size_t len);
+/* Keep the bits `kept` of the register, and add the bits `set`. */
+void replace_bits(struct nft *n, const void *kept, const void *set, size_t len);
+/* Compare the TCP flags, masked with `mask`, with SYN. */
+void match_syn(struct nft *n, uint32_t op, uint8_t mask);
+/* Look up a route by NFTA_FIB_F_* flags, and load an NFT_FIB_RESULT_* of it. */
+void load_route(struct nft *n, uint32_t flags, uint32_t result);
+/* Compare the RTN_* type of the address NFTA_FIB_F_SADDR or NFTA_FIB_F_DADDR. */
+void match_addr_type(struct nft *n, uint32_t which, uint32_t op, uint32_t type);
+/* DNAT to the address in the register. */
+void translate_destination(struct nft *n, uint8_t addrlen);
+void accept_packet(struct nft *n);
+void match_destination(struct nft *n, const struct ipaddr *a);
+void match_icmp(struct nft *n, uint8_t proto, uint8_t type);
+void match_user(struct nft *n, uint32_t user);
+bool kernel_tells_link_kinds(void);
+bool kernel_is_at_least(const char *release);
+/* Make a set for the next nft_lookup(). Call this before the rule begins. */
+void set_of_nets(struct nft *n, const struct ipnet *nets, size_t count);
+
+/* Each of these begins a rule. */
+void rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
+    const char *name);
+void rule_for_nets(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count);
+/* A rule matches one address family. These two begin none, and return false, if no
+ * network has addresses of that length. */
+bool rule_for_family(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count, uint8_t addrlen);
+/* It matches connections to a mapped network, before and after the translation. */
+bool rule_for_mapped(struct nft *n, const char *chain,
+    const struct route_options *r, uint8_t addrlen);
+
+/* Each of these adds whole rules. Answers are replies, and what is related to a connection. */
+void accept_answers(struct nft *n, const char *chain);
+void accept_own_packets(struct nft *n, const char *chain);
+void accept_nets(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count);
+void accept_replies(struct nft *n, const char *chain);
+void
+accept_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit);
+
+/* child.c */
+
+struct child {
+	struct runas user;
+	int dir; /* the state directory, O_PATH */
+	int exe; /* the program to execute */
+	int fds[PRIV_FD_NEXT]; /* by enum priv_fd; -1 becomes /dev/null */
+};
+
+/*
+ * Fork the gossip process. Returns its pid, or -1 (errno). The child waits for
+ * wesher-priv's first record before it executes its program. It writes later
+ * errors to the log pipe and exits with 127.
+ */
+pid_t child_start(const struct child *c);
+
+/* dirs.c */
+
+/* Each of these returns a descriptor that is close-on-exec. Errors end the process
+ * with a message. */
+
+/* Create statedir, and in it the directory of the gossip process. Returns the
+ * latter, opened with O_PATH. */
+int
+dirs_state(const char *statedir, const struct conf *c, const struct runas *as);
+
+/*
+ * Open Go wesher's state file in dir: that of the interface, or else the shared
+ * one. Returns -1 if there is none. Unless it is a regular file of root's with
+ * a single link, the result is the read end of an empty pipe.
+ */
+int dirs_go_state(const char *dir, const char *interface);
+
+/* Open the directory that contains the final target of etcdir/resolv.conf, or
+ * return -1. The target need not exist yet. */
+int dirs_resolv_target(const char *etcdir);
+
+/* launch.c */
+
+/* What a start needs besides the options. */
+struct launch {
+	const char *priv; /* the path of wesher-priv */
+	int gossip_fd; /* the program that becomes the gossip process */
+	int conf_fd; /* becomes PRIV_FD_CONF of that process */
+	const char *notify; /* NOTIFY_SOCKET, or NULL */
+	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
+	struct launch_access access;
+	bool has_own_name; /* --hostname was given */
+	/* The remaining fields are those of struct exec_params. */
+	const char *config_file;
+	ready_hook *on_locked, *on_ready;
+};
+
+/*
+ * Do every step of a start that precedes wesher-priv, which the caller executes
+ * next. Unless c->foreground is set, only a background process returns.
+ * Afterwards exactly the standard descriptors and those of enum handover_fd are
+ * open, and the process has the user and the limits of wesher-priv. Errors end
+ * the process with a message.
+ */
+void launch_prepare(const struct conf *c, const struct launch *l);
+/* The same for a wesher-priv, at the path priv, that only cleans up after a
+ * crashed daemon. */
+void launch_remove(const struct conf *c, const char *priv);
+
+/* Extract wesher-priv's options. */
+void launch_policy(const struct conf *c, struct policy *out);
+/* List the files whose change wesher-priv reports on SIGHUP. */
+void launch_watch(struct handover *h, const struct launch *l,
+    const char *etcdir, const char *keydir);
+
+/* policy_check.c */
+
+/* The name of the first invalid field, or NULL. */
+const char *launch_policy_error(const struct policy *p);
+
+/* exec_priv.c */
+
+/* exec_priv() with programs that the caller has chosen, for tests. */
+int exec_priv_with(enum exec_priv what, const struct conf *c,
+    const struct launch *l, char *const *envp, char *err, size_t errlen);
+/* Build wesher-priv's environment: a fixed PATH, TZ and the supervisor's
+ * variables, but no key. Returns 0, or -1 if it is too long. */
+#define PRIV_ENVIRON_SIZE 5 /* four variables and NULL */
+int exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE]);
+/* Write c and the rules into a sealed memfd, close-on-exec. Returns the descriptor, or
+ * -1 (errno). */
+int exec_priv_memfd(const struct conf *c, const struct launch_access *a);
+
+/*
+ * Find wesher-priv, and store its canonical path. An explicit path (--priv) and
+ * all its parents must be root's and not writable by others. Otherwise it is
+ * searched next to wesher's executable self_fd and in the matching libexec
+ * directories, where self_fd's owner may own it too, and last in the libexec
+ * directory that was compiled in. Returns 0, or -1 with a message in err.
+ */
+int find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
+    size_t errlen);
+
+/*
+ * Check the program at a canonical path; exported for tests. Root or
+ * *also_owner may own it. If also_owner is NULL, the file and all directories
+ * above it must be root's.
+ */
+int find_priv_check(
+    const char *canonical, const uid_t *also_owner, char *err, size_t errlen);
+
+/* netlink.c */
+
+struct netlink_request {
+	struct nlmsghdr head;
+	uint8_t body[512];
+};
+
+void netlink_begin(struct netlink_request *r, uint16_t type, uint16_t flags,
+    const void *head, size_t len);
+struct nlattr *netlink_put(
+    struct netlink_request *r, uint16_t type, const void *p, size_t len);
+struct nlattr *netlink_begin_nest(struct netlink_request *r, uint16_t type);
+void netlink_end_nest(struct netlink_request *r, struct nlattr *nest);
+/* Send a request, and pass each answer to visit(), which may be NULL. 0 or -errno. */
+typedef void netlink_visit(struct netlink_data answer, void *arg);
+int netlink_send(
+    int bus, const struct netlink_request *r, netlink_visit *visit, void *arg);
+
+/* exit_flows.c */
+
+/* What the kernel shows of an exit node's use. */
+struct exit_path {
+	uint32_t table;
+	bool is_routed; /* the table has a default route */
+	bool has_address; /* the interface still has its address */
+	struct ipaddr own[2]; /* this host's addresses in the tunnel */
+	struct ipnet
+	    *kept; /* destinations that bypass the exit node; malloc'ed */
+	size_t nown, nkept;
+};
+
+struct exit_survivors {
+	int error; /* -errno if sockets could not be listed or closed */
+	bool
+	    has_bound_socket; /* UDP is sent from the tunnel's address, unconnected */
+};
+
+struct exit_survivors
+exit_flows_end(const struct exit_path *path, bool forwarded_too);
+/* Delete the conntrack entries of DNS queries. A resolver with a fixed source port would
+ * keep its entry alive, and with it the former way of its queries. */
+void exit_flows_forget_dns(void);
+
+/* exit_off.c */
+
+/* If an earlier run used an exit node and pol has none, end the connections through it. New
+ * ones fail until wesher-priv has set its routes. */
+void exit_off_prepare(const struct policy *pol);
+/* Keep the sockets that have survived exit_off_prepare() off the local network. */
+void exit_off_chains(struct nft *n, const char *interface);
+
+/* hosts_process.c */
+
+/*
+ * Start the wesher-hosts in the directory of the program priv. fds gets
+ * wesher-priv's socket and the table file. If wesher-hosts cannot run, that is
+ * logged and its end of the socket is closed. Other errors end the process with
+ * a message.
+ */
+void
+hosts_process_start(const struct policy *pol, const char *priv, int fds[2]);
+
+/* listeners.c */
+
+/* Members of this group may connect to the control socket. */
+#define LISTEN_GROUP "wesher"
+
+/*
+ * Listen at path, replacing an old socket. The socket belongs to root and to
+ * the group, if that exists. The process's group id changes during the call.
+ * Returns -1 (errno) on errors.
+ */
+int listen_unix(const char *path, const char *group);
+
+/* The UDP socket of the TCP fallback, on a free port of every loopback address.
+ * Returns -1 after a warning; the daemon then runs without the fallback. */
+int listen_fallback(const struct conf *c, uint16_t *port);
+/* Bind the sockets of the DNS forwarder, and return their port. If this host runs no
+ * forwarder, the port is 0 and the sockets are -1. */
+uint16_t listen_dns(const struct conf *c, int *udp, int *tcp);
+
+/* These end the process with a message when they fail. */
+
+/* A bound gossip socket; with SOCK_STREAM it is listening. */
+int listen_cluster(const struct conf *c, int type);
+int listen_control(const char *rundir, const struct conf *c);
+/* Returns -1 without --metrics. The socket may be bound to an overlay address
+ * that the host of this name does not have yet. */
+int listen_metrics(const struct conf *c, const char *name);
+
+/* priv_files.c */
+
+/* Open the WireGuard key file. A key is generated first if there is none, or if
+ * fresh is set. */
+int priv_files_key(const char *dir, const char *interface, bool fresh);
+int priv_files_expelled(const char *dir, const char *interface);
+int priv_files_ledger(const char *dir, const char *interface);
+int priv_files_rules(const char *dir, const char *interface);
+
+/* priv_rules.c */
+
+/* The process and descriptors that wesher-priv may use in its sandbox; -1 for a
+ * missing descriptor. */
+struct priv_rules {
+	pid_t child; /* the only process that it may kill */
+	int resolv; /* directory of resolv.conf */
+	int resolv_target; /* dirs_resolv_target() */
+	int syslog, uapi; /* sockets */
+};
+
+/* Compile the filter into out. Returns the Landlock ruleset, or -1 if the kernel has
+ * no Landlock. fatal()s. */
+int priv_rules_make(const struct priv_rules *s, struct confinement *out);
+/* The same for wesher-hosts, which will have the directory dir as descriptor
+ * `number`. */
+int hosts_rules_make(int dir, int number, struct confinement *out);
+
+/* For tests: the filter for a struct priv_rules, or for a descriptor number, on
+ * an architecture (0: this machine). The caller frees it. */
+struct filter *priv_rules_filter(uint32_t arch, const void *rules);
+struct filter *hosts_rules_filter(uint32_t arch, const void *number);
+
+/* priv_task.c */
+
+enum priv_task { PRIV_TASK_NONE, PRIV_TASK_REMOVE, PRIV_TASK_NEW_KEY };
+
+/* Parse the command line of wesher-priv(8). out is zeroed, except for interface
+ * and no_etc_hosts. With PRIV_TASK_NONE, err says what is wrong. */
+enum priv_task
+priv_task_parse(char *const argv[], struct conf *out, char *err, size_t errlen);
+
+/* privileges.c */
+
+/* The user of wesher-priv, or uid 0 if it does not exist. fatal()s if it has
+ * root's ids or the uid of the gossip process. */
+struct runas privileges_user(uid_t gossip_user);
+
+/* fatal()s if privileges_drop() will lack a capability. */
+void privileges_check(void);
+
+/* For a process that keeps uid 0: exchange the caller's groups for group 0 alone. */
+void privileges_drop_groups(void);
+
+/*
+ * Switch to the user, unless its uid is 0, and leave the next program only the
+ * capabilities in caps. Returns whether the bounding set and the securebits are
+ * locked, which requires CAP_SETPCAP. fatal()s.
+ */
+bool privileges_drop(const struct runas *as, uint32_t caps);
+
+/* Set the resource limits of the next program. fatal()s. */
+void privileges_limit(unsigned descriptors);
+
+/* userspace.c */
+
+/* A userspace WireGuard, for kernels without one. Errors are -errno. */
+
+/* Find the program: `wanted` (a path, a name or NULL) if only root can replace
+ * it, otherwise wireguard-go. Returns buf, or NULL. */
+const char *userspace_find(const char *wanted, char *buf, size_t size);
+/*
+ * Connect to the socket of an interface, waiting up to `wait` ms for a
+ * listener. ENOENT or ECONNREFUSED: nobody listens; EPERM: the socket, its
+ * directory or the listener is not root's.
+ */
+int userspace_connect(const char *dir, const char *name, int wait);
+/*
+ * Start the program for a new interface, as wg-quick(8) does, and connect to
+ * it. EBUSY: the name is in use in a different network namespace. Errors are
+ * logged.
+ */
+int userspace_start(const char *path, const char *name);
+/* Connect to the program that serves the interface, starting one if necessary.
+ * Returns -1 if there is no such program. */
+int userspace_prepare(const char *name, const char *wanted, bool *started);
+
+#endif

@@ -1,0 +1,84 @@
+/*
+ * The nftables chains for members in the LAN of a subnet router with --no-snat. Such a
+ * member would answer other members through its own tunnels, where its LAN address is no
+ * allowed IP. So the subnet router masquerades just these connections.
+ */
+#include <endian.h>
+
+#include "wesher/command/launch/launch_int.h"
+
+#define SITE_MEMBER_TIMEOUT (3600 * 1000) /* ms */
+
+/* The numbers by which nft(8) knows ipv4_addr and ipv6_addr. */
+enum { DATATYPE_IPV4 = 7, DATATYPE_IPV6 };
+
+static void
+add_timeout_set(struct nft *n, const char *name, uint8_t addrlen)
+{
+	const uint64_t timeout = htobe64(SITE_MEMBER_TIMEOUT);
+
+	nft_message(n, NFT_MSG_NEWSET, NLM_F_CREATE);
+	nft_str(n, NFTA_SET_NAME, name);
+	nft_u32(n, NFTA_SET_ID, ++n->set);
+	nft_u32(n, NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
+	nft_u32(
+	    n, NFTA_SET_KEY_TYPE, addrlen == 4 ? DATATYPE_IPV4 : DATATYPE_IPV6);
+	nft_u32(n, NFTA_SET_KEY_LEN, addrlen);
+	nft_attr(n, NFTA_SET_TIMEOUT, &timeout, sizeof(timeout));
+}
+
+/* Each member probes every other one in turn, which reveals its LAN address. Behind NAT
+ * it does so through the tunnel. */
+static void
+learn_members(struct nft *n, const struct policy *pol, const char *set)
+{
+	const struct port_range ports[] = {
+	    {pol->cluster_port, pol->cluster_port},
+	    {pol->wireguard_port, pol->wireguard_port},
+	    {PRIV_NAT_PORT_FIRST,
+		PRIV_NAT_PORT_FIRST + PRIV_NAT_PORT_COUNT - 1}};
+	const char *const c = "site_learn";
+	size_t i;
+
+	nft_chain(n, c, NULL, 0, 0);
+	for (i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
+		nft_rule(n, c);
+		nft_match_port(n, IPPROTO_UDP, true, ports[i]);
+		nft_load_addr(n, pol->overlay.ip.len, false);
+		nft_expr(n, "dynset");
+		nft_str(n, NFTA_DYNSET_SET_NAME, set);
+		nft_u32(n, NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE);
+		nft_u32(n, NFTA_DYNSET_SREG_KEY, NFT_REG_1);
+	}
+	nft_chain(n, "site_input", "filter", NF_INET_LOCAL_IN, FILTER);
+	if (rule_for_family(n, "site_input", false, pol->ranges.advertised,
+		pol->ranges.nadvertised, pol->overlay.ip.len))
+		nft_verdict(n, NFT_GOTO, c);
+}
+
+void
+site_chains(struct nft *n, const struct policy *pol)
+{
+	const struct route_options *r = &pol->ranges;
+	const char *const c = "site_source", *const set = "site_members";
+	const struct accepted_prefix *g;
+
+	add_timeout_set(n, set, pol->overlay.ip.len);
+	learn_members(n, pol, set);
+	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
+	rule_for_iface(n, c, IIF, NFT_CMP_NEQ, pol->interface);
+	accept_packet(n);
+	accept_own_packets(n, c);
+	/* A different site may lie within the overlay network, and keeps its addresses. */
+	for (g = r->v; g < r->v + r->n; g++)
+		if (g->net.bits > pol->overlay.bits) {
+			rule_for_nets(n, c, false, &g->net, 1);
+			accept_packet(n);
+		}
+	rule_for_nets(n, c, false, &pol->overlay, 1);
+	nft_load_addr(n, pol->overlay.ip.len, true);
+	nft_expr(n, "lookup");
+	nft_u32(n, NFTA_LOOKUP_SREG, NFT_REG_1);
+	nft_str(n, NFTA_LOOKUP_SET, set);
+	nft_expr(n, "masq");
+}

@@ -1,0 +1,95 @@
+/*
+ * The command wesher. It parses options and environment, and then runs one of the
+ * commands in cli/command_table.c. A start executes this program again with --gossip,
+ * as the unprivileged half of the daemon (gossip/).
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <jansson.h>
+#include <sodium.h>
+
+#include "common/boundary/boundary.h"
+#include "common/log.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/command/cli/cli.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/command/launch/launch.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/options/options.h"
+
+/* This much stack is locked in memory. The deepest frames with a secret are those that
+ * read an invitation. */
+#define STACK_LOCKED ((size_t)512 * 1024)
+
+/* Occupy descriptors 0 to 2, so that no file that is opened later becomes standard
+ * output. */
+static int
+standard_fds(void)
+{
+	int fd;
+
+	do {
+		fd = open("/dev/null", O_RDWR);
+	} while (fd != -1 && fd <= STDERR_FILENO);
+	if (fd == -1)
+		return -1;
+	close(fd);
+	return 0;
+}
+
+static void
+protect_secrets(void)
+{
+	if (secret_forbid_dumps() == -1)
+		fatal("cannot keep keys out of core files: PR_SET_DUMPABLE");
+	(void)secret_raise_limit();
+	secret_lock_stack(STACK_LOCKED);
+	secret_lock_children();
+	/* Wipe what jansson frees, because an invitation is JSON and contains a
+	 * secret. */
+	json_set_alloc_funcs(malloc, secret_free);
+}
+
+/* If inlined, this large frame would cost each daemon process a page of stack. */
+static __attribute__((noinline)) int
+command_main(int argc, char **argv)
+{
+	struct conf conf;
+	struct options o;
+	char err[OPT_LINE];
+	int ret;
+
+	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
+	protect_secrets();
+	if (standard_fds() == -1)
+		return 1;
+	if (runas_elevated())
+		fatalx("refusing to run set-user-ID or with file capabilities: "
+		       "remove them from the file and use sudo");
+	if (sodium_init() == -1)
+		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
+	if (argc >= 1 && strcmp(argv[0], PRIV_PROGRAM) == 0)
+		return priv_task_main(argv, &conf);
+	config_use_dir(DEF_ADMIN_DIR);
+	ret = options_parse(argc, argv, environ, &conf, &o, err, sizeof(err));
+	options_wipe(argc, argv, environ);
+	if (ret == -1)
+		log_errorx("%s", err);
+	ret = ret == -1 ? 1 : command_run(&conf, &o);
+	sodium_memzero(&conf, sizeof(conf));
+	sodium_memzero(&o, sizeof(o));
+	return ret;
+}
+
+int
+main(int argc, char **argv)
+{
+	if (argc >= 2 && strcmp(argv[1], "--gossip") == 0) {
+		setproctitle_init(argc, argv, environ);
+		return gossip_main();
+	}
+	return command_main(argc, argv);
+}

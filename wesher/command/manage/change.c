@@ -1,0 +1,356 @@
+/* Plans a change of the settings, and checks it. Nothing here writes a setting. */
+#include <sys/file.h>
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/command/manage/manage_int.h"
+
+/* Log the error unless it is NULL. Returns 0 or -1. */
+static int
+report(const char *error)
+{
+	if (error == NULL)
+		return 0;
+	log_errorx("%s", error);
+	return -1;
+}
+
+static int
+take_lock(const char *interface)
+{
+	const char *path = pool_printf(RUN_DIR "/%s.change", interface);
+	int fd;
+
+	close(owned_dir(RUN_DIR, 0755));
+	if ((fd = open(
+		 path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) == -1)
+		fatal("%s", path);
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+		return fd;
+	log_warnx("waiting for a different change of the settings to finish");
+	if (flock(fd, LOCK_EX) == -1)
+		fatal("%s", path);
+	return fd;
+}
+
+int
+change_begin(struct change *ch, const char *interface, bool prefers_unit)
+{
+	const struct instance *d = &ch->daemon;
+
+	ch->lock = take_lock(interface);
+	if (instance_find(&ch->daemon, interface) == -1)
+		return -1;
+	conf_defaults(&ch->conf);
+	strlcpy(ch->conf.interface, interface, sizeof(ch->conf.interface));
+	ch->owner = d->owner;
+	if (prefers_unit && d->owner == OWNER_COMMAND && d->unit.name != NULL &&
+	    config_why_read_only(&d->record.sources.file) == NULL)
+		ch->owner = OWNER_SYSTEMD;
+	if (!ch->has_next)
+		next_start_load(&ch->options.next, interface);
+	return 0;
+}
+
+void
+change_unlock(struct change *ch)
+{
+	if (ch->lock != -1)
+		close(ch->lock);
+	ch->lock = -1;
+}
+
+int
+change_read(struct change *ch)
+{
+	struct sources *s = &ch->options.sources;
+	const char *error = instance_next_sources(
+	    &ch->daemon, ch->daemon.owner, s);
+
+	ch->on_disk = s->file;
+	return report(error);
+}
+
+/* A value also replaces the settings that it excludes, as a flag would. */
+static int
+put(struct config_file *f, enum opt_id id, const char *value)
+{
+	enum opt_id other;
+
+	for (other = 0; value[0] != '\0' && other < NOPTS; other++)
+		if (opt_is_setting(other) && opt_excludes(id, other) &&
+		    report(config_edit(f, other, "")) == -1)
+			return -1;
+	return report(config_edit(f, id, value));
+}
+
+static bool
+is_repeatable(enum opt_id id, const char *value)
+{
+	return opts[id].type != FIELD_PATH || value_eq(value, "") ||
+	       path_is_permanent(value);
+}
+
+static int
+refuse_unrepeatable(enum opt_id id, const char *value)
+{
+	log_errorx(
+	    "--%s %s: a restart cannot read that; save it in " DEF_ADMIN_DIR
+	    ", and give that file to `wesher set`",
+	    opts[id].name, value);
+	return -1;
+}
+
+static int
+move_into_file(
+    struct config_file *f, struct settings *from, const struct settings *edits)
+{
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++) {
+		if (from->value[id] == NULL || !opt_is_setting(id))
+			continue;
+		if (edits->value[id] == NULL &&
+		    !is_repeatable(id, from->value[id]))
+			continue;
+		if (edits->value[id] == NULL &&
+		    put(f, id, from->value[id]) == -1)
+			return -1;
+		from->value[id] = NULL;
+	}
+	return 0;
+}
+
+/* An edit would have no effect if a flag or a variable overrides it. */
+static int
+check_not_overridden(const struct change *ch, enum opt_id id, const char *value)
+{
+	const struct sources *s = &ch->options.sources;
+	const enum source source = sources_origin(s, id);
+	const char *where = "the daemon's command line";
+	enum opt_id other;
+
+	if (source == SOURCE_FILE || value_eq(sources_value(s, id), value))
+		return 0;
+	other = settings_overrider(
+	    source == SOURCE_FLAG ? &s->flags : &s->variables, id);
+	if (source == SOURCE_ENVIRONMENT)
+		where = ch->owner == OWNER_SYSTEMD
+			    ? ch->daemon.unit.origin[other]
+			    : "the daemon's environment";
+	log_errorx("--%s: %s sets %s, which takes precedence; remove it there",
+	    opts[id].name, where, opts[other].name);
+	return -1;
+}
+
+/* Somebody who follows a second recipe expects the routes of the first to stay. */
+static void
+warn_of_dropped_routes(struct sources s, const struct settings *edits)
+{
+	static const enum opt_id lists[] = {
+	    O_ADVERTISE_ROUTES, O_ACCEPT_ROUTES};
+	size_t i;
+
+	(void)config_parse(&s.file);
+	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		const char *value = edits->value[lists[i]];
+		const char *dropped = list_without(
+		    sources_value(&s, lists[i]), value);
+
+		if (!value_eq(value, "") && dropped[0] != '\0')
+			log_warnx("--%s replaces the whole list; to keep %s, "
+				  "name that too",
+			    opts[lists[i]].name, dropped);
+	}
+}
+
+int
+change_edit(struct change *ch, const struct settings *edits)
+{
+	struct sources *s = &ch->options.sources;
+	const char *read_only = config_why_read_only(&s->file), *value;
+	enum opt_id id;
+
+	warn_of_dropped_routes(*s, edits);
+	if (ch->daemon.owner == OWNER_COMMAND && read_only == NULL &&
+	    (move_into_file(&s->file, &s->variables, edits) == -1 ||
+		move_into_file(&s->file, &s->flags, edits) == -1))
+		return -1;
+	if (ch->owner == OWNER_SYSTEMD)
+		s->variables = ch->daemon.unit.variables;
+	for (id = 0; id < NOPTS; id++) {
+		if ((value = edits->value[id]) == NULL)
+			continue;
+		if (!is_repeatable(id, value))
+			return refuse_unrepeatable(id, value);
+		if (check_not_overridden(ch, id, value) == -1 ||
+		    (opt_is_setting(id) && put(&s->file, id, value) == -1))
+			return -1;
+	}
+	if (read_only == NULL || config_eq(&s->file, &ch->on_disk))
+		return 0;
+	log_errorx("%s %s, so wesher does not change it; edit it, and run "
+		   "`wesher reload`",
+	    s->file.path, read_only);
+	return -1;
+}
+
+int
+change_resolve(struct change *ch)
+{
+	struct options *o = &ch->options;
+	char err[OPT_LINE];
+	enum opt_id id;
+
+	if (report(config_parse(&o->sources.file)) == -1)
+		return -1;
+	for (id = 0; id < NOPTS; id++)
+		if (!is_repeatable(id, sources_value(&o->sources, id)))
+			return refuse_unrepeatable(
+			    id, sources_value(&o->sources, id));
+	/* An error must not name a line that is not on the disk. */
+	(void)config_parse(&ch->on_disk);
+	for (id = 0; id < NOPTS; id++)
+		o->sources.file.line[id] =
+		    value_eq(o->sources.file.settings.value[id],
+			ch->on_disk.settings.value[id])
+			? ch->on_disk.line[id]
+			: 0;
+	o->only_check = true;
+	if (options_resolve(&ch->conf, o, NULL, err, sizeof(err)) == -1)
+		return report(err);
+	/* No rollback would notice that new, empty rules lock the administrator out. */
+	return start_check(&ch->conf, o,
+	    !instance_is_pending(&ch->daemon, &o->sources, O_RULES_FILE));
+}
+
+/* The administrator's key may have been replaced since the start. */
+static const char *
+running_value(const struct instance *d, enum opt_id id)
+{
+	struct conf saved = {0};
+
+	if (id != O_ADMIN_KEY && id != O_ADMISSION)
+		return d->record.fixed.value[id];
+	strlcpy(saved.interface, d->interface, sizeof(saved.interface));
+	saved_admins_predict(&saved, false);
+	return opt_format(id, &saved);
+}
+
+static bool
+changes_fixed(
+    const struct change *ch, enum opt_id id, const struct settings *edits)
+{
+	const char *was;
+
+	if (!opt_is_fixed(id))
+		return false;
+	/* Without a record of the start, any edit may be a change. */
+	if ((was = running_value(&ch->daemon, id)) == NULL)
+		return edits->value[id] != NULL;
+	return !value_eq(was, opt_format(id, &ch->conf));
+}
+
+/* A host has nothing to lose before its first join, or under a name that is refused. */
+static bool
+could_cut_off(enum opt_id id, unsigned saved, unsigned health)
+{
+	if (id == O_HOSTNAME && (health & HEALTH_STUCK))
+		return false;
+	return (saved & SAVED_HAS_MEMBERS) ||
+	       (health & ~HEALTH_STUCK) != HEALTH_ANSWERS;
+}
+
+static int
+refuse_fixed(const struct change *ch, enum opt_id id)
+{
+	const char *was = running_value(&ch->daemon, id),
+		   *next = opt_format(id, &ch->conf);
+
+	if (id == O_HOSTNAME && !ch->options.given[id] && was != NULL)
+		log_errorx(
+		    "a restart would rename this member from %s to %s; keep "
+		    "its name with "
+		    "`wesher set --hostname %s`, or run `wesher down` first",
+		    was, next, was);
+	else if (id == O_HOSTNAME)
+		log_errorx("--hostname: under a new name this host is a new "
+			   "member; see \"Renaming a host\" in operations.md");
+	else
+		log_errorx("--%s: a change to %s could cut this host off; run "
+			   "`wesher down` first",
+		    opts[id].name, next);
+	return -1;
+}
+
+static bool
+is_same_mesh(const struct conf *c, unsigned saved)
+{
+	const struct ledger *l = saved_ledger(c->interface);
+
+	if (l != NULL && !check_is_zero(l->head.mesh, MESH_ID_LEN) &&
+	    !check_is_zero(c->mesh, MESH_ID_LEN))
+		return memcmp(l->head.mesh, c->mesh, MESH_ID_LEN) == 0;
+	return c->nkeys > 0 && (saved & SAVED_HAS_KEY);
+}
+
+/* A start replaces the saved key, and no rollback could bring that back. */
+static int
+check_secret(struct change *ch, unsigned saved, unsigned health)
+{
+	const struct conf *c = &ch->conf;
+	const bool needs_admission = c->invitation.is_new ||
+				     ch->options.is_clone;
+	const bool has_members =
+	    (health & HEALTH_JOINED) ||
+	    ((saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_STUCK));
+
+	if (c->nkeys == 0 && !c->invitation.is_set)
+		return 0;
+	if (is_same_mesh(c, saved)) {
+		ch->has_next &= needs_admission || c->nkeys > 1;
+		ch->leaves_first = needs_admission && !has_members;
+		return 0;
+	}
+	ch->leaves_first = true;
+	return report(has_members
+			  ? "that key or invitation is for a different mesh; "
+			    "run `wesher down` first to leave this one, or "
+			    "give --interface for a second mesh"
+			  : NULL);
+}
+
+int
+change_check_running(struct change *ch, const struct settings *edits)
+{
+	unsigned saved, health;
+	enum opt_id id;
+
+	if (!ch->daemon.is_running)
+		return 0;
+	if (ch->conf.init)
+		return report("--init would discard the keys of the running "
+			      "daemon; remove it, or run `wesher down` first");
+	saved = saved_state_inspect(&ch->conf, ch, sizeof(*ch));
+	health = health_get(ch);
+	if (check_secret(ch, saved, health) == -1)
+		return -1;
+	for (id = 0; id < NOPTS && !ch->leaves_first; id++) {
+		if (!changes_fixed(ch, id, edits))
+			continue;
+		if (could_cut_off(id, saved, health))
+			return refuse_fixed(ch, id);
+		ch->leaves_first = true;
+	}
+	if (ch->leaves_first)
+		return 0;
+	if (value_eq(edits->value[O_EXIT_NODE], "") ||
+	    value_eq(edits->value[O_EXIT_NODE],
+		sources_value(&ch->daemon.record.sources, O_EXIT_NODE)))
+		return 0;
+	return health_check_exit_nodes(ch);
+}

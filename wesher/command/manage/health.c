@@ -1,0 +1,377 @@
+/*
+ * Finds out whether the daemon has joined, and whether its tunnels carry packets. The
+ * command stays root, so a child without secrets or privileges reads each status, and
+ * answers with its exit status.
+ */
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/client/client.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/manage/manage_int.h"
+#include "wesher/command/show/show.h"
+
+#define POLL_INTERVAL	   200 /* ms */
+#define PING_TIMEOUT	   1000 /* ms */
+#define PINGED_MEMBERS_MAX 64
+/* These are in seconds. A member that is starting can look like a permanent problem. */
+#define STUCK_WAIT  8
+#define TUNNEL_WAIT 10
+#define OFFER_WAIT  3
+#define NAME_WAIT   90
+
+struct query {
+	struct change *change;
+	unsigned (*read)(const struct query *q, const json_t *status);
+	const char *exit_nodes; /* a list with commas */
+	bool explains; /* Log why an exit node is refused. */
+	struct icmp_echo echo;
+};
+
+static unsigned
+run_query(void *arg)
+{
+	struct query *q = arg;
+	const char *interface = q->change->daemon.interface;
+	const char *user = pool_printf("%s", q->change->conf.user);
+	const int fd = client_connect(
+	    pool_printf(RUN_DIR "/%s.sock", interface));
+	json_t *status;
+	char *answer;
+	size_t len;
+
+	icmp_echo_open(&q->echo, interface);
+	sodium_memzero(q->change, sizeof(*q->change));
+	if (fd == -1 || become_user(user) == -1 ||
+	    client_ask(fd, "status", CONTROL_ANSWER_MAX, CLIENT_TIMEOUT,
+		&answer, &len) == -1 ||
+	    (status = json_loadb(answer, len, 0, NULL)) == NULL)
+		return 0;
+	return q->read(q, status);
+}
+
+/* Returns the result of q.read, or 0 if the daemon does not answer. */
+static unsigned
+ask(struct query q)
+{
+	const int result = process_call(run_query, &q);
+
+	return result == -1 ? 0 : (unsigned)result;
+}
+
+/* Access rules always let a ping pass. A tunnel that lacks a required preshared key does
+ * not count, since it works only until its next handshake. */
+static bool
+any_member_pings(const struct icmp_echo *echo, const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+	const bool needs_psk = reply_is(status, "psk_mode", "require");
+	struct icmp_target targets[PINGED_MEMBERS_MAX];
+	const json_t *m;
+	size_t i, n = 0;
+
+	for (i = 0;
+	     n < PINGED_MEMBERS_MAX && (m = json_array_get(members, i)) != NULL;
+	     i++)
+		n += reply_is(m, "state", "alive") &&
+		     !reply_has_text(m, "why") &&
+		     (!needs_psk || reply_is_true(m, "psk")) &&
+		     ipaddr_parse(
+			 reply_raw(m, "overlay"), &targets[n].overlay) == 0 &&
+		     icmp_echo_can_send(echo, &targets[n].overlay);
+	return icmp_echo_any(echo, targets, n, PING_TIMEOUT);
+}
+
+/* Returns the kind of a problem that keeps the host from joining, or else NULL. */
+static const struct problem_kind *
+join_problem_kind(const json_t *problem)
+{
+	size_t code;
+
+	for (code = 0; code <= PROBLEM_LAST_OF_JOIN; code++)
+		if (reply_is(problem, "code", problem_kinds[code].name))
+			return &problem_kinds[code];
+	return NULL;
+}
+
+static bool
+are_all_permanent(const json_t *problems)
+{
+	const struct problem_kind *kind;
+	size_t i, n = 0, permanent = 0;
+
+	for (i = 0; i < json_array_size(problems); i++)
+		if ((kind = join_problem_kind(json_array_get(problems, i))) !=
+		    NULL) {
+			n++;
+			permanent += kind->is_permanent;
+		}
+	return n > 0 && permanent == n;
+}
+
+static long long
+count_others_alive(const json_t *status)
+{
+	return reply_number(json_object_get(status, "mesh"), "alive") - 1;
+}
+
+static unsigned
+read_health(const struct query *q, const json_t *status)
+{
+	const char *join = reply_raw(status, "join");
+
+	if (join[0] == '\0') /* an older release */
+		join = count_others_alive(status) > 0 ? "joined" : "alone";
+	if (strcmp(join, "alone") == 0)
+		return HEALTH_ANSWERS | HEALTH_ALONE;
+	if (strcmp(join, "joined") != 0)
+		return HEALTH_ANSWERS |
+		       (are_all_permanent(json_object_get(status, "problems"))
+			       ? HEALTH_STUCK
+			       : 0);
+	return HEALTH_ANSWERS | HEALTH_JOINED |
+	       (any_member_pings(&q->echo, status) ? HEALTH_PINGS : 0);
+}
+
+unsigned
+health_get(struct change *ch)
+{
+	return ask((struct query){.change = ch, .read = read_health});
+}
+
+static unsigned
+has_name_conflict(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+	size_t i;
+
+	(void)q;
+	for (i = 0; i < json_array_size(problems); i++)
+		if (join_problem_kind(json_array_get(problems, i)) ==
+		    &problem_kinds[PROBLEM_NAME_CONFLICT])
+			return 1;
+	return 0;
+}
+
+/* A ticket takes the name of a destroyed host, but that host has to fail first. So with
+ * may_await_name, a name conflict extends the deadline once. */
+static unsigned
+poll_health(
+    struct change *ch, unsigned wanted, int seconds, bool may_await_name)
+{
+	const int64_t start = clock_now();
+	int64_t hopeful_at = start;
+	unsigned health;
+
+	for (;;) {
+		health = health_get(ch);
+		if (!(health & HEALTH_STUCK))
+			hopeful_at = clock_now();
+		if (may_await_name && health == HEALTH_ANSWERS &&
+		    ask((struct query){
+			.change = ch, .read = has_name_conflict})) {
+			log_warnx("a different host has this name; waiting in "
+				  "case it was destroyed");
+			seconds += NAME_WAIT;
+			may_await_name = false;
+		}
+		if ((health & wanted) == wanted || (health & HEALTH_ALONE) ||
+		    (health == 0 && !pidfile_is_held(ch->daemon.interface)) ||
+		    clock_now() - start >= seconds * US_PER_S ||
+		    clock_now() - hopeful_at >= STUCK_WAIT * US_PER_S)
+			return health;
+		(void)poll(NULL, 0, POLL_INTERVAL);
+	}
+}
+
+unsigned
+health_await(struct change *ch, unsigned wanted, int seconds)
+{
+	return poll_health(ch, wanted, seconds, false);
+}
+
+static unsigned
+print_problems(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+	const json_t *p;
+	bool knows_cause = false;
+	size_t i;
+
+	(void)q;
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
+		show_problem(stderr, "", p);
+		knows_cause |= join_problem_kind(p) != NULL;
+	}
+	if (!knows_cause && count_others_alive(status) <= 0)
+		fputs("none of the known members answers\n"
+		      "  Check that one of them is up, and this host's "
+		      "network.\n"
+		      "  If this host has a new address, run `wesher join "
+		      "ADDRESS` on a member.\n",
+		    stderr);
+	return 0;
+}
+
+void
+health_print_problems(struct change *ch)
+{
+	(void)ask((struct query){.change = ch, .read = print_problems});
+}
+
+static unsigned
+print_warnings(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+	size_t i;
+
+	(void)q;
+	for (i = 0; i < json_array_size(problems); i++)
+		if (join_problem_kind(json_array_get(problems, i)) == NULL)
+			show_problem(
+			    stderr, "warning: ", json_array_get(problems, i));
+	return 0;
+}
+
+void
+health_print_warnings(struct change *ch)
+{
+	(void)ask((struct query){.change = ch, .read = print_warnings});
+}
+
+static unsigned
+print_ticket_names(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems"), *p;
+	size_t i;
+
+	(void)q;
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
+		if (reply_is(p, "code", "ticket_name"))
+			show_problem(stderr, "warning: ", p);
+	return 0;
+}
+
+void
+health_print_ticket_names(struct change *ch)
+{
+	(void)ask((struct query){.change = ch, .read = print_ticket_names});
+}
+
+enum change_result
+health_await_join(struct change *ch)
+{
+	const unsigned health = poll_health(ch, HEALTH_JOINED, JOIN_WAIT,
+	    ch->conf.invitation.ticket.sig.kind == RECORD_TICKET);
+
+	if (health & HEALTH_ALONE)
+		return CHANGE_DONE;
+	if (!(health & HEALTH_JOINED)) {
+		log_errorx("the settings are saved, but %s",
+		    health & HEALTH_ANSWERS
+			? "this host has not joined"
+			: "the daemon does not answer; see its log");
+		health_print_problems(ch);
+		return CHANGE_UNFINISHED;
+	}
+	if (!(health_await(ch, HEALTH_PINGS, TUNNEL_WAIT) & HEALTH_PINGS))
+		log_warnx("this host has joined, but no member answers a ping "
+			  "through its tunnel; run `wesher check`");
+	next_start_forget_invitation(ch->daemon.interface);
+	return CHANGE_DONE;
+}
+
+static unsigned
+print_summary(const struct query *q, const json_t *status)
+{
+	const long long others = count_others_alive(status);
+	char name[CELL_SIZE], addr[CELL_SIZE];
+
+	(void)q;
+	printf("%s is up at %s, with %lld other member%s online\n",
+	    reply_text(status, "name", name, sizeof(name)),
+	    reply_text(status, "overlay_addr", addr, sizeof(addr)), others,
+	    others == 1 ? "" : "s");
+	return 0;
+}
+
+void
+health_print_summary(struct change *ch)
+{
+	(void)ask((struct query){.change = ch, .read = print_summary});
+}
+
+/* Returns NULL, or an error that suggests a similar name. */
+static const char *
+check_member(const json_t *members, const char *name)
+{
+	struct nearest n = {.typed = name};
+	const json_t *m;
+	size_t i;
+
+	for (i = 0; (m = json_array_get(members, i)) != NULL; i++) {
+		if (reply_is(m, "name", name))
+			return NULL;
+		nearest_consider(&n, reply_raw(m, "name"));
+	}
+	if (n.best != NULL)
+		return pool_printf(
+		    "no member is called %s; did you mean %s?", name, n.best);
+	return pool_printf("no member is called %s; see `wesher status`", name);
+}
+
+static bool
+offers_exit(const json_t *routes, const char *name)
+{
+	const json_t *r;
+	size_t i;
+
+	for (i = 0; (r = json_array_get(routes, i)) != NULL; i++)
+		if (reply_is(r, "prefix", "0.0.0.0/0") &&
+		    (reply_is(r, "router", name) ||
+			reply_is(r, "standby", name)))
+			return true;
+	return false;
+}
+
+/* Returns 1 if a name is unknown, or if the kill switch would block the internet. */
+static unsigned
+refuses_exit_nodes(const struct query *q, const json_t *status)
+{
+	char *name, *rest = pool_printf("%s", q->exit_nodes);
+	const char *error = NULL;
+	bool is_offered = false;
+
+	while (error == NULL && (name = strsep(&rest, ",")) != NULL) {
+		error = check_member(json_object_get(status, "members"), name);
+		is_offered |= offers_exit(
+		    json_object_get(status, "routes"), name);
+	}
+	if (error == NULL && !is_offered)
+		error = "it is offline, or no exit node; turn forwarding on "
+			"there, and run `wesher set --advertise-exit-node`";
+	if (error != NULL && q->explains)
+		log_errorx("--exit-node %s: %s", q->exit_nodes, error);
+	return error != NULL;
+}
+
+/* The offer of an exit node that was just set up needs a moment to arrive. */
+int
+health_check_exit_nodes(struct change *ch)
+{
+	const int64_t end = clock_now() + OFFER_WAIT * US_PER_S;
+	struct query q = {.change = ch,
+	    .read = refuses_exit_nodes,
+	    .exit_nodes = sources_value(&ch->options.sources, O_EXIT_NODE)};
+
+	while (ask(q) != 0) {
+		if (q.explains)
+			return -1;
+		(void)poll(NULL, 0, POLL_INTERVAL);
+		q.explains = clock_now() >= end;
+	}
+	return 0;
+}

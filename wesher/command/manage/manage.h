@@ -1,0 +1,155 @@
+/*
+ * How is the daemon started, changed and stopped? Neither long-running process can change
+ * its own policy, so a change of the settings is a restart that keeps the tunnels. The
+ * command plans it (change.c), and a detached process applies it or rolls it back
+ * (restart.c). All functions log their errors.
+ */
+#ifndef WESHER_COMMAND_MANAGE_MANAGE_H
+#define WESHER_COMMAND_MANAGE_MANAGE_H
+
+#include "wesher/command/options/options.h"
+#include "wesher/command/sign/sign.h"
+
+/* process.c */
+
+/* Returns the exit status of a child, or -1 if pid is -1 or the child was killed. */
+int process_wait(pid_t pid);
+
+/* systemd.c */
+
+/* The systemd unit of an interface. */
+struct unit {
+	const char *name; /* NULL if there is none that runs this program */
+	pid_t main_pid;
+	bool is_enabled, is_masked;
+	struct settings variables; /* as the next start would get them */
+	const char *origin[NOPTS]; /* where each variable is set */
+};
+
+/* Run `systemctl VERB UNIT`. Returns 0 or -1. */
+int unit_control(const struct unit *u, const char *verb);
+
+/* instance.c */
+
+/* Who restarts the daemon, or would start it. */
+enum owner {
+	OWNER_COMMAND, /* It runs in the background. */
+	OWNER_SYSTEMD,
+	OWNER_OTHER /* a terminal, a supervisor or a container; or unknown */
+};
+
+/* The daemon of an interface, running or not. */
+struct instance {
+	char interface[IFNAMSIZ];
+	bool is_running;
+	bool has_record; /* It runs, and is not of an older release. */
+	struct start_record record;
+	struct unit unit;
+	enum owner owner;
+};
+
+/* Returns 0 or -1. */
+int instance_find(struct instance *d, const char *interface);
+/* Get the sources of a restart by that owner. The file is read, but not parsed. Returns
+ * NULL, or why the file cannot be read. */
+const char *instance_next_sources(
+    const struct instance *d, enum owner owner, struct sources *s);
+/* Would a restart with these sources change the option? */
+bool instance_is_pending(
+    const struct instance *d, const struct sources *s, enum opt_id id);
+/* Send the signal if a daemon runs, and wait until it has ended. Returns 0 or -1. */
+int instance_end(const char *interface, int signal);
+
+/* start.c */
+
+/* What `wesher -n` checks beyond options_resolve(). Returns 0 or -1. */
+int
+start_check(struct conf *c, const struct options *o, bool allows_empty_rules);
+/* Become the daemon, with resolved options. Returns only on failure. */
+void start_daemon(struct conf *c, const struct options *o);
+
+/* saved_state.c */
+
+#define SAVED_EXISTS	  0x01 /* also if it is damaged, or of Go wesher */
+#define SAVED_HAS_MEMBERS 0x02
+#define SAVED_HAS_KEY	  0x04 /* It knows a cluster key of c. */
+#define SAVED_HAS_SEED	  0x08 /* It has the identity from c's invitation. */
+
+/* Returns these bits about the state file. A child reads it, after wiping `secrets`. */
+unsigned
+saved_state_inspect(const struct conf *c, const void *secrets, size_t len);
+
+/* change.c */
+
+/* The exit statuses of set, up and reload. */
+enum change_result {
+	CHANGE_DONE,
+	CHANGE_FAILED, /* The earlier settings remain. */
+	CHANGE_UNFINISHED = 3 /* The settings are saved. */
+};
+
+/* One change of the settings. All secrets of the command belong in here, since a child
+ * wipes this struct before it reads anything from the gossip process. */
+struct change {
+	struct instance daemon;
+	int lock;
+	enum owner owner; /* of the next daemon */
+	struct config_file on_disk; /* the file before the change */
+	struct conf conf; /* the next start */
+	struct options options;
+	bool has_next; /* options.next is new, and must be saved. */
+	struct next_start earlier_next; /* for a rollback */
+	bool
+	    keeps_rollback; /* The start uses the settings from before a rollback. */
+	bool enables_unit;
+	bool needs_start; /* even if no setting is pending */
+	bool
+	    leaves_first; /* The daemon has no mesh to lose, and begins anew. */
+	struct session session; /* for --new-mesh */
+};
+
+/* These return 0 or -1, and are called in this order. */
+
+/* Wait for other changes, and find the daemon. ch starts as zeros. With prefers_unit,
+ * systemd takes over a daemon that runs in the background. */
+int change_begin(struct change *ch, const char *interface, bool prefers_unit);
+/* Get the present settings. */
+int change_read(struct change *ch);
+/* Put the flags and variables of a background daemon into the file, and then the edits. */
+int change_edit(struct change *ch, const struct settings *edits);
+/* Fill ch->conf, and check it as `wesher -n` does. */
+int change_resolve(struct change *ch);
+/* Refuse what a running daemon must not change. */
+int change_check_running(struct change *ch, const struct settings *edits);
+
+/* Let other changes begin. */
+void change_unlock(struct change *ch);
+
+/* restart.c */
+
+/* Save the settings, and start or restart the daemon if the change needs that. */
+enum change_result change_apply(struct change *ch);
+/* Only a running daemon can tell the members that it leaves, so start a stopped one for a
+ * moment. Returns 0, or -1 without a message if there are members and none was told. */
+int restart_to_leave(const struct conf *c);
+
+/* health.c */
+
+#define HEALTH_ANSWERS 0x01 /* The daemon answers. */
+#define HEALTH_JOINED  0x02
+#define HEALTH_ALONE   0x04 /* It knows nobody to join. */
+#define HEALTH_PINGS   0x08 /* A member answers through its tunnel. */
+#define HEALTH_STUCK   0x10 /* It has problems, and waiting helps with none. */
+
+/* Returns these bits about the running daemon. */
+unsigned health_get(struct change *ch);
+/* Wait until the host has joined, if it expects members. Otherwise print why not. */
+enum change_result health_await_join(struct change *ch);
+/* Print the problems that do not keep the host from joining. */
+void health_print_warnings(struct change *ch);
+/* Print only the problems ticket_name. */
+void health_print_ticket_names(struct change *ch);
+/* Print this host's name and address, and the number of members. */
+void health_print_summary(struct change *ch);
+
+#endif

@@ -1,0 +1,34 @@
+#ifndef WESHER_COMMAND_MANAGE_MANAGE_INT_H
+#define WESHER_COMMAND_MANAGE_MANAGE_INT_H
+
+#include "wesher/command/manage/manage.h"
+
+#define JOIN_WAIT 45 /* seconds */
+
+/* process.c */
+
+/* Run fn in a child. Returns its result, which has at most six bits, or -1. */
+int process_call(unsigned (*fn)(void *), void *arg);
+/* Run fn in a process that outlives this one and its terminal, and pass its output on.
+ * Only that process keeps the descriptor `handed`. Returns fn's result, or -1. */
+int process_detach(int (*fn)(void *), void *arg, int handed);
+/* Run a program of the system; argv ends with NULL. Its output is left in the pool.
+ * Returns its exit status, or -1. */
+int process_run(const char *const argv[], char **output);
+
+/* systemd.c */
+
+void unit_find(struct unit *u, const char *interface);
+/* Start or restart the unit. If that fails, print the cause from the journal. */
+int unit_restart(const struct unit *u);
+
+/* health.c */
+
+/* Wait until the daemon has all the wanted bits, has ended, or the time is up. Returns
+ * its last bits. */
+unsigned health_await(struct change *ch, unsigned wanted, int seconds);
+void health_print_problems(struct change *ch);
+/* Check that the daemon knows the exit nodes of ch->conf. Returns 0 or -1. */
+int health_check_exit_nodes(struct change *ch);
+
+#endif

@@ -1,0 +1,128 @@
+/* The child processes of the commands that change the daemon. */
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/command/manage/manage_int.h"
+
+/* This bit tells a result from the exit status of fatal(). */
+#define RESULT_MARK 0x40
+#define OUTPUT_MAX  65536
+#define ARGS_MAX    16
+
+static pid_t
+fork_child(void)
+{
+	pid_t pid;
+
+	/* If SIGCHLD is ignored, waitpid(2) gives no status. */
+	(void)signal(SIGCHLD, SIG_DFL);
+	(void)fflush(NULL);
+	if ((pid = fork()) == -1)
+		log_error("fork");
+	return pid;
+}
+
+int
+process_wait(pid_t pid)
+{
+	int status;
+
+	if (pid == -1)
+		return -1;
+	while (waitpid(pid, &status, 0) == -1)
+		if (errno != EINTR)
+			return -1;
+	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+int
+process_call(unsigned (*fn)(void *), void *arg)
+{
+	const pid_t pid = fork_child();
+	int status;
+
+	if (pid == 0) {
+		closefrom(STDERR_FILENO + 1);
+		status = (int)fn(arg) | RESULT_MARK;
+		(void)fflush(NULL);
+		_exit(status);
+	}
+	status = process_wait(pid);
+	return status != -1 && (status & RESULT_MARK) ? status & ~RESULT_MARK
+						      : -1;
+}
+
+/* Fork a child without input, whose output and errors the parent can read from *from. */
+static pid_t
+fork_with_pipe(int *from)
+{
+	int fd[2];
+	pid_t pid;
+
+	if (pipe2(fd, O_CLOEXEC) == -1)
+		fatal("pipe");
+	if ((pid = fork_child()) == 0) {
+		if (freopen("/dev/null", "r", stdin) == NULL ||
+		    dup2(fd[1], STDOUT_FILENO) == -1 ||
+		    dup2(fd[1], STDERR_FILENO) == -1)
+			_exit(1);
+		close(fd[0]);
+	}
+	close(fd[1]);
+	*from = fd[0];
+	return pid;
+}
+
+/* The pipe keeps the stalled terminal of a dead ssh session from blocking the child. */
+int
+process_detach(int (*fn)(void *), void *arg, int handed)
+{
+	char buf[1024];
+	ssize_t n;
+	int from;
+	const pid_t pid = fork_with_pipe(&from);
+
+	if (pid == 0) {
+		(void)setsid();
+		(void)signal(SIGHUP, SIG_IGN);
+		(void)signal(SIGPIPE, SIG_IGN);
+		/* systemd-logind may send this to all processes of a session that ends. */
+		(void)signal(SIGTERM, SIG_IGN);
+		_exit(fn(arg));
+	}
+	close(handed);
+	while ((n = read(from, buf, sizeof(buf))) > 0)
+		(void)fwrite(buf, 1, (size_t)n, stderr);
+	close(from);
+	return process_wait(pid);
+}
+
+int
+process_run(const char *const argv[], char **output)
+{
+	char *args[ARGS_MAX + 1] = {0};
+	int from, i;
+	const pid_t pid = fork_with_pipe(&from);
+
+	if (pid == 0) {
+		args[0] = pool_printf("%s", argv[0]);
+		for (i = 1; i < ARGS_MAX && argv[i] != NULL; i++)
+			args[i] = pool_printf("%s", argv[i]);
+		closefrom(STDERR_FILENO + 1);
+		execvp(argv[0], args);
+		log_error("cannot run %s", argv[0]);
+		_exit(127);
+	}
+	*output = pool_alloc(OUTPUT_MAX + 1);
+	(void)text_file_read_bytes(from, *output, OUTPUT_MAX, NULL);
+	close(from);
+	return process_wait(pid);
+}

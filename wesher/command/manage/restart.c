@@ -1,0 +1,312 @@
+/*
+ * Applies a checked change, and rolls it back if the new daemon fails or loses the mesh.
+ * The administrator may be logged in through that mesh, so this runs in a process that
+ * needs neither the command nor its terminal, and a rollback is also sent to syslog.
+ */
+#include <net/if.h>
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/manage/manage_int.h"
+
+#define REJECTED_SUFFIX ".rejected"
+#define ROLLBACK_WAIT	15 /* seconds */
+#define LEAVE_WAIT	10
+
+static int
+save(struct change *ch)
+{
+	const struct config_file *f = &ch->options.sources.file;
+	const bool is_edited = !config_eq(f, &ch->on_disk);
+
+	if (is_edited && config_write(f, "") == -1)
+		return -1;
+	if (ch->has_next &&
+	    next_start_store(&ch->options.next, ch->daemon.interface) == -1) {
+		if (is_edited)
+			(void)config_write(&ch->on_disk, "");
+		return -1;
+	}
+	if (!ch->keeps_rollback)
+		rollback_clear(ch->daemon.interface);
+	return 0;
+}
+
+/* This does not execute wesher again, since AppArmor takes that for the gossip process. */
+static _Noreturn void
+become_daemon(struct change *ch, const struct sources *sources)
+{
+	struct options o = {.sources = *sources};
+	struct conf c = {0};
+	char err[OPT_LINE];
+
+	strlcpy(c.interface, ch->daemon.interface, sizeof(c.interface));
+	sodium_memzero(ch, sizeof(*ch));
+	(void)signal(SIGHUP, SIG_DFL);
+	(void)signal(SIGTERM, SIG_DFL);
+	next_start_load(&o.next, c.interface);
+	if (options_resolve(&c, &o, NULL, err, sizeof(err)) == -1)
+		fatalx("%s", err);
+	start_daemon(&c, &o);
+	exit(1);
+}
+
+/* Replace the daemon of one owner, if it runs, with that of another. The tunnels stay. */
+static int
+replace_daemon(struct change *ch, enum owner from, enum owner to,
+    const struct sources *sources)
+{
+	pid_t pid;
+
+	if (from == OWNER_COMMAND &&
+	    instance_end(ch->daemon.interface, SIGUSR1) == -1)
+		return -1;
+	if (to == OWNER_SYSTEMD)
+		return unit_restart(&ch->daemon.unit);
+	if (from == OWNER_SYSTEMD &&
+	    unit_control(&ch->daemon.unit, "stop") == -1)
+		return -1;
+	if ((pid = fork()) == 0)
+		become_daemon(ch, sources);
+	return process_wait(pid) == 0 ? 0 : -1;
+}
+
+/* The earlier settings cannot start without their files, so follow one that has moved. */
+static void
+replace_missing_files(struct sources *s, const struct sources *next)
+{
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++) {
+		const char *was = sources_value(s, id),
+			   *path = sources_value(next, id);
+
+		if (opts[id].type != FIELD_PATH || !opt_is_setting(id) ||
+		    was == NULL || value_eq(was, path) ||
+		    access(was, F_OK) == 0)
+			continue;
+		s->flags.value[id] = s->variables.value[id] = NULL;
+		(void)config_edit(&s->file, id, path != NULL ? path : "");
+		(void)config_parse(&s->file);
+	}
+}
+
+/* The file on disk may have newer comments than the daemon's copy. */
+static struct sources
+earlier_sources(struct change *ch)
+{
+	const struct instance *d = &ch->daemon;
+	struct sources s;
+
+	(void)instance_next_sources(d, OWNER_COMMAND, &s);
+	if (d->owner == OWNER_SYSTEMD)
+		s.variables = d->record.sources.variables;
+	s.file = d->record.sources.file;
+	if (config_parse(&ch->on_disk) == NULL &&
+	    settings_eq(&ch->on_disk.settings, &s.file.settings))
+		s.file = ch->on_disk;
+	replace_missing_files(&s, &ch->options.sources);
+	return s;
+}
+
+/* Returns a remark on what has become of the rejected file. */
+static const char *
+restore_file(const struct instance *d, const struct sources *good,
+    const struct sources *rejected)
+{
+	const struct config_file *f = &rejected->file;
+	const bool is_same = config_eq(f, &good->file);
+	const bool is_restored = is_same ||
+				 (config_why_read_only(f) == NULL &&
+				     config_write(f, REJECTED_SUFFIX) == 0 &&
+				     config_write(&good->file, "") == 0);
+	struct sources remaining = *rejected;
+
+	if (is_restored)
+		remaining.file = good->file;
+	if (d->owner != OWNER_SYSTEMD)
+		remaining.variables = good->variables;
+	rollback_store(d->interface, good, &remaining);
+	if (!is_restored)
+		return pool_printf(
+		    "; correct %s before the next reboot", f->path);
+	if (!settings_eq(&good->variables, &remaining.variables))
+		return "; correct the unit's variables before the next reboot";
+	return is_same || f->bytes == NULL
+		   ? ""
+		   : pool_printf(
+			 "; the new ones are in %s" REJECTED_SUFFIX, f->path);
+}
+
+static void
+roll_back(struct change *ch, const char *reason, bool restarts, unsigned wanted)
+{
+	const struct instance *d = &ch->daemon;
+	const struct sources good = earlier_sources(ch);
+	const char *remark = restore_file(d, &good, &ch->options.sources);
+	const char *outcome = "so the earlier settings are back";
+
+	if (restarts && replace_daemon(ch, ch->owner, d->owner, &good) == -1)
+		outcome = "and the earlier settings fail too: remove the "
+			  "cause, and run `wesher up`";
+	else if (restarts &&
+		 (health_await(ch, wanted, ROLLBACK_WAIT) & wanted) != wanted)
+		outcome = "so the earlier settings are back, though no member "
+			  "answers yet";
+	log_errorx("%s, %s%s", reason, outcome, remark);
+	openlog("wesher", 0, LOG_DAEMON);
+	syslog(LOG_ERR, "%s, %s%s; event=rollback", reason, outcome, remark);
+}
+
+/* After a failed first start, the unit must not keep trying with the earlier file. */
+static void
+abandon_start(struct change *ch)
+{
+	if (ch->owner == OWNER_SYSTEMD)
+		(void)unit_control(&ch->daemon.unit, "stop");
+	if (!config_eq(&ch->options.sources.file, &ch->on_disk))
+		(void)config_write(&ch->on_disk, "");
+}
+
+/* Returns NULL, or why the change has failed. */
+static const char *
+try_settings(struct change *ch, unsigned wanted, bool *has_left)
+{
+	const struct instance *d = &ch->daemon;
+	unsigned health;
+
+	if ((ch->leaves_first && instance_end(d->interface, SIGINT) == -1) ||
+	    replace_daemon(ch, d->owner, ch->owner, &ch->options.sources) == -1)
+		return "the daemon did not start";
+	if (((health = health_await(ch, wanted, JOIN_WAIT)) & wanted) == wanted)
+		return NULL;
+	/* Do not undo a `wesher leave` that came in between. */
+	*has_left = if_nametoindex(d->interface) == 0;
+	if (!(health & HEALTH_ANSWERS))
+		return "the new daemon has ended";
+	health_print_problems(ch);
+	return health & HEALTH_JOINED ? "no tunnel worked after the change"
+				      : "no member answered after the change";
+}
+
+/* The unit is enabled only once it has started, so that no boot founds a mesh. */
+static enum change_result
+finish(const struct change *ch)
+{
+	return ch->enables_unit &&
+		       unit_control(&ch->daemon.unit, "enable") == -1
+		   ? CHANGE_UNFINISHED
+		   : CHANGE_DONE;
+}
+
+static int
+restart(void *arg)
+{
+	struct change *ch = arg;
+	const struct instance *d = &ch->daemon;
+	const unsigned wanted =
+	    HEALTH_ANSWERS | (health_get(ch) & (HEALTH_JOINED | HEALTH_PINGS));
+	const char *failure;
+	bool has_left = false;
+
+	next_start_load(&ch->earlier_next, d->interface);
+	if (save(ch) == -1)
+		return CHANGE_FAILED;
+	if ((failure = try_settings(ch, wanted, &has_left)) == NULL) {
+		next_start_forget_once(d->interface);
+		return (int)finish(ch);
+	}
+	if (!d->is_running)
+		abandon_start(ch);
+	if (ch->has_next)
+		(void)next_start_store(&ch->earlier_next, d->interface);
+	if (d->is_running)
+		roll_back(ch, failure, !has_left, wanted);
+	else
+		log_errorx("%s, so the settings are not saved", failure);
+	return CHANGE_FAILED;
+}
+
+static bool
+needs_restart(const struct change *ch)
+{
+	const struct instance *d = &ch->daemon;
+	enum opt_id id;
+
+	if (ch->needs_start || ch->has_next || ch->leaves_first ||
+	    ch->owner != d->owner)
+		return true;
+	/* An older release has not read the file at all. */
+	if (d->is_running && !d->has_record)
+		return ch->options.sources.file.bytes != NULL;
+	for (id = 0; id < NOPTS; id++)
+		if (instance_is_pending(d, &ch->options.sources, id))
+			return true;
+	return false;
+}
+
+enum change_result
+change_apply(struct change *ch)
+{
+	struct instance *d = &ch->daemon;
+	const bool restarts = needs_restart(ch);
+	int status;
+
+	if (restarts && ch->owner != OWNER_OTHER) {
+		/* A start in the background prints its warnings itself. */
+		if (ch->owner == OWNER_SYSTEMD)
+			options_log_warnings(&ch->options);
+		status = process_detach(restart, ch, ch->lock);
+		ch->lock = -1;
+		return status == -1 ? CHANGE_FAILED
+				    : (enum change_result)status;
+	}
+	if (save(ch) == -1)
+		return CHANGE_FAILED;
+	if (restarts) {
+		log_warnx("the settings are saved, but the daemon %s: restart "
+			  "it yourself to apply them",
+		    d->has_record ? "runs in the foreground"
+				  : "has left no record of its start (an older "
+				    "release?)");
+		return CHANGE_UNFINISHED;
+	}
+	/* Flags that have moved into the file must not override later edits. */
+	if (d->has_record && d->owner == OWNER_COMMAND) {
+		d->record.sources = ch->options.sources;
+		start_record_store(&d->record, d->interface);
+	}
+	return finish(ch);
+}
+
+int
+restart_to_leave(const struct conf *c)
+{
+	struct change ch = {.conf = *c};
+	struct instance *d = &ch.daemon;
+	struct sources s;
+	unsigned health;
+
+	strlcpy(d->interface, c->interface, sizeof(d->interface));
+	if (!(saved_state_inspect(c, &ch, sizeof(ch)) & SAVED_HAS_MEMBERS))
+		return 0;
+	/* A start with guessed settings could lack the access rules. */
+	if (!start_record_load(&d->record, c->interface))
+		return -1;
+	(void)instance_next_sources(d, OWNER_COMMAND, &s);
+	s.file = d->record.sources.file;
+	s.flags.value[O_LOG_LEVEL] = "error";
+	if (!value_eq(d->record.fixed.value[O_HOSTNAME], c->hostname))
+		s.flags.value[O_HOSTNAME] = d->record.fixed.value[O_HOSTNAME];
+	(void)replace_daemon(&ch, OWNER_OTHER, OWNER_COMMAND, &s);
+	health = health_await(&ch, HEALTH_JOINED | HEALTH_PINGS, LEAVE_WAIT);
+	return instance_end(c->interface, SIGINT) == 0 &&
+		       (health & HEALTH_JOINED)
+		   ? 0
+		   : -1;
+}

@@ -1,0 +1,176 @@
+/*
+ * A start of the daemon: it checks the host, updates root's files, and then executes
+ * wesher-priv (launch/exec_priv.c).
+ */
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/command/manage/manage_int.h"
+
+#define ERROR_SIZE (OPT_LINE + 512)
+
+/* For the hooks, which run after the start has changed its directory. */
+static struct start_record record;
+static bool drops_invitation;
+
+static int
+check_user_and_name(struct conf *c, struct runas *as)
+{
+	char err[ERROR_SIZE];
+
+	if (runas_find(c->user, as, err, sizeof(err)) == -1) {
+		log_errorx("%s", err);
+		return -1;
+	}
+	return c->invitation.is_set ? this_host_check_invited_name(c) : 0;
+}
+
+/* Log an error about an option, with its line if it comes from the file. */
+static int
+refuse(const struct options *o, const char *message)
+{
+	log_errorx("%s", sources_locate(&o->sources, message));
+	return -1;
+}
+
+int
+start_check(struct conf *c, const struct options *o, bool allows_empty_rules)
+{
+	struct rules rules;
+	struct runas as;
+	uint8_t *compiled;
+
+	if (check_user_and_name(c, &as) == -1)
+		return -1;
+	if (o->rules_file != NULL) {
+		if ((compiled = rules_file_compile(
+			 o->rules_file, &rules, allows_empty_rules)) == NULL)
+			return refuse(o, "--rules-file: correct that file, or "
+					 "remove the setting");
+		free(compiled);
+	}
+	/* Only root can read the saved administrators, and a new mesh gets its own. */
+	if (geteuid() != 0 || o->new_mesh)
+		return 0;
+	saved_admins_predict(c, o->given[O_ADMISSION]);
+	if (c->admission != ADMISSION_OFF && c->admins.n == 0)
+		return refuse(o, ADMISSION_NEEDS_KEY);
+	if (c->admission == ADMISSION_OFF && c->required_rules != 0)
+		return refuse(o, RULES_NEED_KEY);
+	return 0;
+}
+
+static void
+prepare_record(const struct conf *c, const struct options *o)
+{
+	struct sources *s = &record.sources;
+	enum opt_id id;
+
+	record.is_foreground = c->foreground;
+	*s = o->sources;
+	settings_make_absolute(&s->flags);
+	settings_make_absolute(&s->variables);
+	if (s->flags.value[O_CONFIG_FILE] != NULL)
+		s->file.path = s->flags.value[O_CONFIG_FILE];
+	for (id = 0; id < NOPTS; id++)
+		if (opt_is_fixed(id))
+			record.fixed.value[id] = opt_format(id, c);
+}
+
+static void
+on_locked(const struct conf *c)
+{
+	record.pid = getpid();
+	start_record_store(&record, c->interface);
+}
+
+static bool
+ends_admission(const struct conf *c)
+{
+	return c->admission == ADMISSION_OFF &&
+	       saved_admins_exist(c->interface);
+}
+
+static void
+on_ready(const struct conf *c)
+{
+	start_undo_commit();
+	if (ends_admission(c))
+		saved_admins_remove(c->interface);
+	next_start_forget_once(c->interface);
+	if (drops_invitation)
+		next_start_forget_invitation(c->interface);
+}
+
+static int
+prepare_identity(struct conf *c, const struct options *o)
+{
+	struct conf_invitation *i = &c->invitation;
+	const bool is_clone = !saved_names_update(c, o) && o->is_clone;
+
+	/* A new admission would be refused, and would displace that of the right name. */
+	if (is_clone && !i->is_new && i->ticket.sig.kind == RECORD_TICKET &&
+	    i->ticket.sig.number < (uint64_t)time(NULL)) {
+		log_warnx("this host was %s, and its ticket has expired: give "
+			  "it that name again, or a new ticket",
+		    o->invited_as);
+		sodium_memzero(i, sizeof(*i));
+	}
+	return i->is_set ? this_host_prove_invitation(c, is_clone) : 0;
+}
+
+/* The host may have joined after `wesher up` gave up waiting. */
+static bool
+kept_invitation_is_spent(const struct conf *c, const struct options *o)
+{
+	const unsigned joined = SAVED_HAS_MEMBERS | SAVED_HAS_SEED;
+
+	return o->next.invitation[0] != '\0' &&
+	       (!o->uses_next || (!c->init && !c->invitation.is_new &&
+				     (saved_state_inspect(c, o, sizeof(*o)) &
+					 joined) == joined));
+}
+
+void
+start_daemon(struct conf *c, const struct options *o)
+{
+	struct runas as;
+	char err[ERROR_SIZE];
+	struct launch_access access;
+	struct exec_params params = {.priv = o->priv,
+	    .access = &access,
+
+	    .on_locked = on_locked};
+
+	if (check_user_and_name(c, &as) == -1)
+		return;
+	start_undo_begin(c->interface);
+	saved_admins_update(c, o);
+	log_level_set((enum log_level)c->log_level);
+	options_log_warnings(o);
+	if (service_check_capabilities(c, &as, environ, err, sizeof(err)) ==
+	    -1) {
+		log_errorx("%s", err);
+		return;
+	}
+	if (prepare_identity(c, o) == -1)
+		return;
+	drops_invitation = kept_invitation_is_spent(c, o);
+	saved_rules_start(c, o, &access);
+	saved_invitation_update(c, o);
+	saved_ports_update(c);
+	/* Most starts discard nothing, and can commit at once. With --init the key is
+	 * replaced later. */
+	if (c->init || ends_admission(c) || start_undo_is_needed() ||
+	    next_start_has_once(&o->next) || drops_invitation)
+		params.on_ready = on_ready;
+	else
+		start_undo_commit();
+	prepare_record(c, o);
+	params.config_file = record.sources.file.path;
+	exec_priv(EXEC_START, c, &params, environ, err, sizeof(err));
+	log_errorx("%s", err);
+}

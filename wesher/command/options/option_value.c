@@ -1,0 +1,504 @@
+/*
+ * Parses the values of options. Only the syntax is checked, without files or the
+ * resolver, so that every mistake is found before anything changes.
+ */
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include <sodium.h>
+
+#include "common/log.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/options/options_int.h"
+
+#define HOSTNAME_LEN_MAX 64 /* as for the kernel's name */
+
+const char *const admission_names[] = {[ADMISSION_OFF] = "off",
+    [ADMISSION_WARN] = "warn",
+    [ADMISSION_REQUIRE] = "require"};
+
+int
+value_bool(const char *s, bool *out)
+{
+	static const char *const yes[] = {"1", "true", "yes", "on", "t"};
+	static const char *const no[] = {"0", "false", "no", "off", "f"};
+	size_t i;
+
+	if (s[0] == '\0')
+		s = "false";
+	for (i = 0; i < sizeof(yes) / sizeof(yes[0]); i++) {
+		if (strcasecmp(s, yes[i]) == 0) {
+			*out = true;
+			return 0;
+		}
+		if (strcasecmp(s, no[i]) == 0) {
+			*out = false;
+			return 0;
+		}
+	}
+	return -1;
+}
+
+int
+value_level(const char *s, int *out)
+{
+	static const struct {
+		const char *name;
+		enum log_level level;
+	} go_levels[] = {{"trace", LOG_L_DEBUG}, {"warning", LOG_L_WARN},
+	    {"fatal", LOG_L_ERROR}, {"panic", LOG_L_ERROR}};
+	int level;
+	size_t i;
+
+	for (i = 0; i < sizeof(go_levels) / sizeof(go_levels[0]); i++)
+		if (strcasecmp(s, go_levels[i].name) == 0)
+			s = log_level_name(go_levels[i].level);
+	for (level = LOG_L_ERROR; level <= LOG_L_DEBUG; level++)
+		if (strcasecmp(s, log_level_name((enum log_level)level)) == 0) {
+			*out = level;
+			return 0;
+		}
+	return -1;
+}
+
+bool
+value_is_host_name(const char *s)
+{
+	char host[CONF_JOINLEN];
+	struct ipaddr ip;
+	uint16_t port;
+
+	return host_port_parse(s, host, sizeof(host), &port) && port == 0 &&
+	       ipaddr_parse(s, &ip) == -1;
+}
+
+/* An address that other hosts can reach: see check_endpoint(). */
+static int
+value_advertise_addr(const char *s, struct ipaddr *out)
+{
+	struct ipport ep = {.port = 1};
+
+	if (ipaddr_parse(s, &ep.ip) == -1 || !check_endpoint(&ep))
+		return -1;
+	*out = ep.ip;
+	return 0;
+}
+
+static int
+value_dns(const char *s, struct route_options *r)
+{
+	r->dns = (struct ipaddr){0};
+	r->no_dns = strcmp(s, "none") == 0;
+	if (r->no_dns ||
+	    (ipaddr_parse(s, &r->dns) == 0 && ipaddr_is_loopback(&r->dns)))
+		return 0;
+	return value_advertise_addr(s, &r->dns);
+}
+
+int
+value_overlay(const char *s, struct ipnet *out)
+{
+	struct ipnet net;
+
+	if (ipnet_parse(s, &net) == -1 || net.bits + 2 > net.ip.len * 8 ||
+	    ipaddr_is_loopback(&net.ip) || ipaddr_is_multicast(&net.ip))
+		return -1;
+	*out = net;
+	return 0;
+}
+
+/* FIRST-LAST or one port, from 1024 on, and at most CONF_RELAY_PORTS ports. */
+static int
+value_ports(const char *s, uint16_t *first, uint16_t *last)
+{
+	size_t len = strcspn(s, "-");
+	char from[8] = "";
+	uint32_t a, b;
+
+	if (len >= sizeof(from))
+		return -1;
+	memcpy(from, s, len);
+	if (!check_number(from, 1024, 65535, &a) ||
+	    !check_number(s[len] == '\0' ? from : s + len + 1, a, 65535, &b) ||
+	    b - a >= CONF_RELAY_PORTS)
+		return -1;
+	*first = (uint16_t)a;
+	*last = (uint16_t)b;
+	return 0;
+}
+
+/* A duration of at most max seconds, with or without a unit: 90, 90s, 10m, 1h, 3d. */
+static int
+value_seconds(const char *s, uint32_t max, uint32_t *out)
+{
+	static const struct {
+		char suffix;
+		uint32_t seconds;
+	} units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
+	uint32_t unit_seconds = 1, n;
+	size_t i, len = strlen(s);
+	char digits[16];
+
+	for (i = 0; i < sizeof(units) / sizeof(units[0]) && len > 0; i++)
+		if (s[len - 1] == units[i].suffix) {
+			unit_seconds = units[i].seconds;
+			len--;
+			break;
+		}
+	if (len >= sizeof(digits))
+		return -1;
+	memcpy(digits, s, len);
+	digits[len] = '\0';
+	if (!check_number(digits, 0, max / unit_seconds, &n))
+		return -1;
+	*out = n * unit_seconds;
+	return 0;
+}
+
+/* A user's name or number, as it may appear in passwd(5). */
+static int
+value_user(const char *s, char out[CONF_USERLEN])
+{
+	size_t i, len = strlen(s);
+
+	if (len == 0 || len >= CONF_USERLEN || s[0] == '-')
+		return -1;
+	for (i = 0; i < len; i++)
+		if (!isgraph((unsigned char)s[i]) || s[i] == ':' || s[i] == '/')
+			return -1;
+	memcpy(out, s, len + 1);
+	return 0;
+}
+
+const char *
+value_next_item(const char **s, size_t *len)
+{
+	const char *p, *end;
+
+	do {
+		if ((p = *s) == NULL)
+			return NULL;
+		end = p + strcspn(p, ",");
+		*s = *end == ',' ? end + 1 : NULL;
+		while (p < end && isspace((unsigned char)*p))
+			p++;
+		while (end > p && isspace((unsigned char)end[-1]))
+			end--;
+	} while (p == end);
+	*len = (size_t)(end - p);
+	return p;
+}
+
+static int
+join_add(const char *part, size_t len, struct conf *c)
+{
+	const char *name = memchr(part, '/', len);
+	char text[CONF_JOINLEN], host[CONF_JOINLEN];
+	uint16_t port;
+	uint32_t i;
+
+	/* Go wesher also accepts NAME/HOST, where NAME is the member at HOST. */
+	if (name != NULL && name != part) {
+		len -= (size_t)(name + 1 - part);
+		part = name + 1;
+	}
+	if (len >= sizeof(text))
+		return -1;
+	memcpy(text, part, len);
+	text[len] = '\0';
+	if (!host_port_parse(text, host, sizeof(host), &port))
+		return -1;
+	for (i = 0; i < c->njoin; i++)
+		if (strlen(c->join[i]) == len &&
+		    memcmp(c->join[i], part, len) == 0)
+			return 0;
+	if (c->njoin == CONF_JOIN)
+		return -1;
+	memcpy(c->join[c->njoin], part, len);
+	c->njoin++;
+	return 0;
+}
+
+int
+value_join(const char *s, struct conf *c)
+{
+	const char *part;
+	size_t len;
+
+	while ((part = value_next_item(&s, &len)) != NULL)
+		if (join_add(part, len, c) == -1)
+			return -1;
+	return 0;
+}
+
+static int
+domain_add(const char *part, size_t len, struct conf *c)
+{
+	size_t used = strlen(c->hosts_domains);
+	char domain[CONF_DOMAINS_SIZE];
+
+	if (len >= sizeof(domain))
+		return -1;
+	memcpy(domain, part, len);
+	domain[len] = '\0';
+	if (!check_domains(domain))
+		return -1;
+	if (check_domain_listed(domain, len, c->hosts_domains))
+		return 0;
+	if (used + len + 1 >= sizeof(c->hosts_domains))
+		return -1;
+	if (used > 0)
+		c->hosts_domains[used++] = ',';
+	memcpy(c->hosts_domains + used, domain, len + 1);
+	return 0;
+}
+
+/* Append DOMAIN[,DOMAIN]... to c->hosts_domains, and skip duplicates. */
+static int
+value_domains(const char *s, struct conf *c)
+{
+	const char *part;
+	size_t len;
+
+	while ((part = value_next_item(&s, &len)) != NULL)
+		if (domain_add(part, len, c) == -1)
+			return -1;
+	return 0;
+}
+
+/* A socket cannot be bound to multicast, nor to IPv6 link-local without a zone. */
+static int
+set_bind_addr(const char *s, struct conf *c)
+{
+	struct ipaddr a;
+
+	memset(&c->bind_addr, 0, sizeof(c->bind_addr));
+	/* Go wesher accepts a host name here, and then uses all addresses. */
+	if (value_is_host_name(s))
+		return 0;
+	if (ipaddr_parse(s, &a) == -1 || ipaddr_is_multicast(&a) ||
+	    (a.len == 16 && ipaddr_is_linklocal(&a)))
+		return -1;
+	/* 0.0.0.0 and :: are the default. */
+	if (!ipaddr_is_any(&a))
+		c->bind_addr = a;
+	return 0;
+}
+
+static int
+set_ifname(const char *v, char out[IFNAMSIZ])
+{
+	if (!check_ifname(v))
+		return -1;
+	strlcpy(out, v, IFNAMSIZ);
+	return 0;
+}
+
+static int
+set_trusted_ifaces(const char *v, struct conf *c)
+{
+	char name[IFNAMSIZ];
+	const char *part;
+	size_t i, len;
+
+	while ((part = value_next_item(&v, &len)) != NULL) {
+		snprintf(name, sizeof(name), "%.*s", (int)len, part);
+		for (i = 0; i < TRUSTED_IFACES_MAX && c->trusted[i][0] != '\0';
+		     i++)
+			continue;
+		if (i == TRUSTED_IFACES_MAX || len >= sizeof(name) ||
+		    name[0] == '*' || strcspn(name, "*") + 1 < len ||
+		    set_ifname(name, c->trusted[i]) == -1)
+			return -1;
+	}
+	return 0;
+}
+
+static int
+set_admission(const char *v, uint32_t *out)
+{
+	for (*out = 0; *out <= ADMISSION_REQUIRE; (*out)++)
+		if (strcmp(v, admission_names[*out]) == 0)
+			return 0;
+	return -1;
+}
+
+static bool
+is_ticket_pattern(const char *s)
+{
+	const size_t len = strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO"
+				     "PQRSTUVWXYZ0123456789-_.*");
+
+	return len > 0 && len < TICKET_PATTERN_SIZE && s[len] == '\0';
+}
+
+/* The options of the commands that sign or add a device. Returns false for a bad value. */
+static bool
+set_signing_option(enum opt_id id, const char *s, struct options *o)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+	size_t len;
+
+	switch (id) {
+	case O_TICKET:
+		o->ticket = s;
+		return is_ticket_pattern(s);
+	case O_END_TICKET:
+		o->end_ticket = s;
+		return is_ticket_pattern(s);
+	case O_EXPIRES:
+		/* A unit is required, since a bare 30 more likely means days than
+		 * seconds. */
+		return strpbrk(s, "smhd") != NULL &&
+		       value_seconds(s, 3650 * 86400, &o->expires) == 0 &&
+		       o->expires > 0;
+	case O_EXPEL:
+		o->expel = s;
+		return s[0] != '\0' && check_name(s, strlen(s));
+	case O_MESH:
+		return sodium_hex2bin(o->mesh, MESH_ID_LEN, s, strlen(s), NULL,
+			   &len, NULL) == 0 &&
+		       len == MESH_ID_LEN;
+	case O_ENDPOINT:
+		o->endpoint = s;
+		return s[0] != '\0' &&
+		       host_port_parse(s, host, sizeof(host), &port);
+	default:
+		return false;
+	}
+}
+
+static int
+set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
+{
+	struct ipport at;
+
+	switch (id) {
+	case O_JOIN:
+		return value_join(s, c);
+	case O_HOSTNAME:
+		c->has_own_name = true;
+		strlcpy(c->hostname, s, sizeof(c->hostname));
+		return strlen(s) <= HOSTNAME_LEN_MAX &&
+			       check_hostname(s, strlen(s))
+			   ? 0
+			   : -1;
+	case O_BIND_ADDR:
+		return set_bind_addr(s, c);
+	case O_BIND_IFACE:
+		return set_ifname(s, c->bind_iface);
+	case O_ADVERTISE_ADDR:
+		return value_advertise_addr(s, &c->advertise_addr);
+	case O_OVERLAY_ADDR:
+		return ipaddr_parse(s, &c->overlay_addr);
+	case O_OVERLAY_NET:
+		return value_overlay(s, &c->overlay);
+	case O_INTERFACE:
+		return set_ifname(s, c->interface);
+	case O_MTU:
+		c->mtu = 0;
+		if (strcmp(s, "auto") == 0)
+			return 0;
+		return check_number(s, MTU_MIN, 65535, &c->mtu) ? 0 : -1;
+	case O_HOSTS_DOMAIN:
+		return value_domains(s, c);
+	case O_ADMIN_KEY:
+		return admins_parse(s, &c->admins) ? 0 : -1;
+	case O_ADMISSION:
+		return set_admission(s, &c->admission);
+	case O_RELAY:
+		return value_ports(s, &c->relay.first, &c->relay.last);
+	case O_DNS:
+		return value_dns(s, &c->ranges);
+	case O_TRUST_IFACE:
+		return set_trusted_ifaces(s, c);
+	case O_METRICS:
+		strlcpy(c->metrics, s, sizeof(c->metrics));
+		return check_metrics(s, &at) ? 0 : -1;
+	case O_HOLD_DOWN:
+		return value_seconds(s, 86400, &c->hold_down);
+	case O_FORGET_AFTER:
+		return value_seconds(s, 30 * 86400, &c->forget_after);
+	case O_LOG_LEVEL:
+		return value_level(s, &c->log_level);
+	case O_USER:
+		return value_user(s, c->user);
+	default:
+		return set_signing_option(id, s, o) ? 0 : -1;
+	}
+}
+
+int
+opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o)
+{
+	const struct opt *opt = &opts[id];
+	void *field = (opt->is_in_conf ? (char *)c : (char *)o) + opt->offset;
+	uint32_t port;
+
+	switch (opt->type) {
+	case FIELD_BOOL:
+		return value_bool(s, field);
+	case FIELD_PATH:
+		*(const char **)field = s;
+		return s[0] != '\0' ? 0 : -1;
+	case FIELD_PORT:
+		if (!check_number(s, 1, UINT16_MAX, &port))
+			return -1;
+		*(uint16_t *)field = (uint16_t)port;
+		return 0;
+	case FIELD_NUMBER:
+		return check_number(s, opt->min, opt->max, field) ? 0 : -1;
+	default:
+		return set_custom(id, s, c, o);
+	}
+}
+
+/* A key has 43 base64 characters and a "=". A mistyped key may have a few less. */
+#define KEY_LOOKALIKE_MIN 40
+
+const char *
+value_for_error(const char *s, char *buf, size_t buflen)
+{
+	const char *p;
+	size_t run = 0, len = strlen(s);
+
+	for (p = s; *p != '\0'; p++) {
+		bool b64 = isalnum((unsigned char)*p) ||
+			   strchr("+/=-_", *p) != NULL;
+
+		run = b64 ? run + 1 : 0;
+		if (run >= KEY_LOOKALIKE_MIN) {
+			strlcpy(buf, "(not shown)", buflen);
+			return buf;
+		}
+	}
+	strlcpy(buf, s, buflen);
+	if (len >= buflen && buflen > 4)
+		memcpy(buf + buflen - 4, "...", 4);
+	return buf;
+}
+
+void
+options_warn(struct options *o, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (o->nwarn == OPT_WARN_MAX)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(o->warn[o->nwarn++], OPT_LINE, fmt, ap);
+	va_end(ap);
+}
+
+void
+options_log_warnings(const struct options *o)
+{
+	unsigned i;
+
+	for (i = 0; i < o->nwarn; i++)
+		log_warnx("%s", o->warn[i]);
+}

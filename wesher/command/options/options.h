@@ -1,0 +1,573 @@
+/*
+ * With which settings does this host run? They come from flags, variables, the
+ * configuration file, an invitation, and the files in which root keeps earlier settings. The
+ * daemon's settings end up in struct conf, and the others in struct options.
+ */
+#ifndef WESHER_COMMAND_OPTIONS_OPTIONS_H
+#define WESHER_COMMAND_OPTIONS_OPTIONS_H
+
+#include <sys/types.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/sandbox/sandbox.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+#include "wesher/command/launch/launch.h"
+
+#define OPT_WORDS_MAX	 8
+#define OPT_WARN_MAX	 4
+#define OPT_LINE	 320 /* size of an error or warning message */
+#define FINGERPRINT_TEXT 33
+#define DEF_EXPIRES	 (24 * 3600) /* lifetime of a ticket, in seconds */
+
+/* The smallest --mtu, and the smallest for an IPv6 overlay network. */
+#define MTU_MIN	     576
+#define MTU_MIN_IPV6 1280
+
+/* The order of this list is the order in the help. */
+enum opt_id {
+	O_GRAPH,
+	O_JSON,
+	O_VERBOSE,
+	O_WATCH,
+	O_GENERATE,
+	O_ROTATE,
+	O_NOW,
+	O_NEW_WIREGUARD,
+	O_RECORDS,
+	O_REPLACE,
+	O_TICKET,
+	O_EXPIRES,
+	O_EXPEL,
+	O_END_TICKET,
+	O_KEEP,
+	O_UPGRADE,
+	O_FULL_TUNNEL,
+	O_ENDPOINT,
+	O_MESH,
+	O_ADMIN_FILE,
+	O_PASSPHRASE_FILE,
+	O_NEW_ADMIN_FILE,
+	O_NEW_PASSPHRASE_FILE,
+	O_NEW_MESH,
+	O_CLUSTER_KEY, /* The daemon's options start here. */
+	O_CLUSTER_KEY_FILE,
+	O_INVITATION_FILE,
+	O_JOIN,
+	O_INIT,
+	O_HOSTNAME,
+	O_BIND_ADDR,
+	O_BIND_IFACE,
+	O_ADVERTISE_ADDR,
+	O_CLUSTER_PORT,
+	O_WIREGUARD_PORT,
+	O_OVERLAY_NET,
+	O_EXCLUSIVE_NET,
+	O_OVERLAY_ADDR,
+	O_INTERFACE,
+	O_MTU,
+	O_KEEPALIVE,
+	O_HOLD_DOWN,
+	O_FORGET_AFTER,
+	O_KEEP_INTERFACE,
+	O_NO_ETC_HOSTS,
+	O_HOSTS_DOMAIN,
+	O_ALLOW_STATIC,
+	O_ADMIN_KEY,
+	O_ADMISSION,
+	O_RELAY,
+	O_RELAY_RATE,
+	O_ADVERTISE_ROUTES,
+	O_NO_SNAT,
+	O_ACCEPT_ROUTES,
+	O_ADVERTISE_EXIT_NODE,
+	O_EXIT_NODE,
+	O_DNS,
+	O_GATEWAY,
+	O_RULES_FILE,
+	O_REQUIRE_RULES,
+	O_TRUST_IFACE,
+	O_PSK_FILE,
+	O_REQUIRE_PSK,
+	O_METRICS,
+	O_LOG_LEVEL,
+	O_DEBUG,
+	O_USER,
+	O_PRIV,
+	O_CONFIG_FILE,
+	O_CHECK_CONFIG,
+	O_VERSION,
+	O_HELP,
+	NOPTS
+};
+
+/* Options as text; NULL if not given. A list has commas, a switch is "true" or "false",
+ * and the cluster key is only a placeholder. */
+struct settings {
+	const char *value[NOPTS];
+};
+
+#define CONFIG_BYTES_MAX 131072
+
+struct config_file {
+	const char *path;
+	bool is_chosen; /* -f has named it. */
+	const char *bytes; /* NULL if the file does not exist */
+	size_t len;
+	/* config_parse() fills these two. */
+	struct settings settings;
+	unsigned line[NOPTS]; /* the first line of each setting */
+};
+
+/* The sources of a start's settings. Each overrides the later ones. */
+enum source { SOURCE_FLAG, SOURCE_ENVIRONMENT, SOURCE_FILE };
+struct sources {
+	struct settings flags, variables;
+	struct config_file file;
+};
+
+#define INVITATION_MAX 8192
+#define NEXT_KEYS_SIZE (CONF_KEYS * BASE64_SIZE(CLUSTER_KEY_LEN))
+
+/* What `wesher up` passes to the next start, as the values of options. "" is not set. */
+struct next_start {
+	bool init;
+	char keys[NEXT_KEYS_SIZE], admins[ADMINS_TEXT];
+	char invitation[INVITATION_MAX];
+};
+
+/* The mesh's settings in an invitation. A field of zeros is not set. */
+struct mesh_settings {
+	struct ipnet overlay;
+	uint16_t cluster_port, wireguard_port;
+	bool allow_static;
+};
+
+/* The parts of the command line and the environment that are not passed to the daemon.
+ * Strings point into argv, envp or the pool, and are NULL if they were not given. */
+struct options {
+	const struct command *command; /* defaults to agent */
+	bool has_command; /* The command line names a command. */
+	bool help, version; /* Parsing stopped at this flag. */
+	bool given[NOPTS]; /* One of the sources has set the option. */
+	struct sources sources;
+	const char *operand; /* the command's first operand, validated */
+	const char *name; /* the second operand, as in `device add NAME` */
+	const char *words[OPT_WORDS_MAX]; /* the operands after `rules TASK` */
+	unsigned nwords;
+	char warn[OPT_WARN_MAX][OPT_LINE]; /* logged when the daemon starts */
+	unsigned nwarn;
+
+	/* For a start. Parsing has already read all files but rules_file. */
+	const char *key_file, *psk_file, *invitation_file, *rules_file;
+	const char *priv; /* path of wesher-priv */
+	const char *config_file; /* -f */
+	bool only_check; /* -n: nothing may be written. */
+	bool new_mesh;
+	struct next_start next;
+	bool uses_next; /* No flag or variable overrides `next`. */
+	uint8_t psk[PSK_LEN];
+	struct mesh_settings
+	    invited; /* from this invitation or an earlier one */
+	char
+	    fingerprint[FINGERPRINT_TEXT]; /* hash of the invitation's secret */
+	uint32_t invited_rules; /* rules version that the invitation requires */
+	char invited_as[NAME_MAX_LEN + 1]; /* the name at the last invitation */
+	bool is_clone; /* Another host may have the same WireGuard key. */
+
+	/* For the commands that sign. Without a passphrase file they prompt. */
+	const char *admin_file, *pass_file;
+	const char *new_admin_file, *new_pass_file;
+	const char *ticket, *expel, *end_ticket;
+	uint32_t expires; /* lifetime of a ticket, in seconds */
+	bool replace, keep, records, upgrade;
+	uint8_t mesh[MESH_ID_LEN]; /* --mesh, or zeros */
+
+	/* For wesher device, status and key. Other commands have --json too. */
+	const char *endpoint;
+	bool full_tunnel;
+	bool json, verbose, watch, graph;
+	bool generate, rotate, now, new_wireguard;
+};
+
+/* option_table.c */
+
+/* The option --x-y has the variable WESHER_X_Y. An empty variable counts as unset. */
+#define ENV_PREFIX "WESHER_"
+
+#define F_BOOL	 0x01 /* given as --flag or --flag=true */
+#define F_NOENV	 0x02 /* The option has no variable. */
+#define F_SECRET 0x04 /* The value is never shown. */
+#define F_REPEAT 0x08 /* Repeated values accumulate. */
+#define F_EMPTY	 0x10 /* An empty value counts as unset, as in Go wesher. */
+
+/* Shell completions for a value or an operand are either words with blanks between
+ * them, or @ and the name of a function in the files of dist/completions. */
+#define VALUES_FILES	"@files"
+#define VALUES_HOSTS	"@hosts"
+#define VALUES_MEMBERS	"@members"
+#define VALUES_MESHES	"@meshes"
+#define VALUES_DEVICES	"@devices"
+#define VALUES_USERS	"@users"
+#define VALUES_COMMANDS "@commands"
+#define VALUES_LEVELS	"debug info warn error"
+
+#define VALUE_LEVEL "debug, info, warn or error"
+
+/* An option of type FIELD_CUSTOM has a parser of its own, and no offset. */
+enum field_type {
+	FIELD_CUSTOM,
+	FIELD_BOOL,
+	FIELD_PATH,
+	FIELD_PORT,
+	FIELD_NUMBER
+};
+
+struct opt {
+	const char *name;
+	const char *arg; /* the value's name in the help; NULL for F_BOOL */
+	unsigned flags;
+	const char *values; /* shell completions, or NULL */
+	const char *expect; /* describes a valid value, for the error message */
+	const char *help;
+	enum field_type type;
+	bool is_in_conf; /* The field is in struct conf, not struct options. */
+	size_t offset;
+	uint32_t min, max; /* limits of a FIELD_NUMBER */
+};
+extern const struct opt opts[NOPTS];
+
+/* Returns the letter of an option's short form, or 0. */
+char opt_letter(enum opt_id id);
+/* May the option be in the configuration file? */
+bool opt_is_setting(enum opt_id id);
+/* Would a change of the option cut a running host off, or be impossible to undo? */
+bool opt_is_fixed(enum opt_id id);
+/* Does the option give a cluster key or an invitation? */
+bool opt_gives_key(enum opt_id id);
+/* Returns the name of the option that a misspelt name resembles, or NULL. */
+const char *opt_nearest(const char *name);
+/* Does the option select what is signed? Only one such option can be given, once. */
+bool opt_is_action(enum opt_id id);
+/* Is it an error to give both options? */
+bool opt_excludes(enum opt_id a, enum opt_id b);
+/* Look up an option by its name or alias of n bytes. Returns NOPTS if there is none. */
+enum opt_id opt_find(const char *name, size_t n);
+/* Look up an option by the name of its variable, in the same way. */
+enum opt_id opt_find_env(const char *var, size_t n);
+
+/* option_value.c: the parsers return 0, or -1 for an invalid value. */
+
+/* Parse the value of an option into its field. --cluster-key and the lists of routes
+ * have more detailed errors, and use value_keys() and route_option_add() instead. */
+int opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o);
+/* Accepts true/false, yes/no, on/off, t/f and 1/0, in any letter case. "" is false. */
+int value_bool(const char *s, bool *out);
+/* Parse an enum log_level by its name here or in Go wesher, in any letter case. */
+int value_level(const char *s, int *out);
+/* Is s a host name without a port, rather than an address? */
+bool value_is_host_name(const char *s);
+/* Parse the overlay network and zero its host bits, of which it needs at least 2.
+ * Loopback and multicast networks are invalid. */
+int value_overlay(const char *s, struct ipnet *out);
+/* Append HOST[,HOST]... to c->join, and skip duplicates. A HOST is what host_port_parse()
+ * accepts, or NAME/HOST. After an error c->join may hold the hosts before the bad one. */
+int value_join(const char *s, struct conf *c);
+/* Prepare a value for an error message: truncate it, or hide it if it looks like a key. */
+const char *value_for_error(const char *s, char *buf, size_t buflen);
+/* Queue a warning in o->warn. It is dropped if the queue is full. */
+void options_warn(struct options *o, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+void options_log_warnings(const struct options *o);
+
+/* option_keyfile.c: errors return -1 with a message that reveals no part of a key. */
+
+/* Set c->keys to KEY[,KEY]..., each 32 bytes in plain or URL-safe base64. Duplicates are
+ * skipped. After an error c has no key. */
+int value_keys(const char *s, struct conf *c, char *why, size_t whylen);
+/* Read the cluster keys from o->key_file, where "-" is standard input. A world-readable
+ * file gets a warning. */
+int cluster_key_file_read(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
+/* Read the secret for preshared keys from o->psk_file, in the same way. */
+int psk_file_read(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
+/* Overwrite the cluster key's text in argv and envp. */
+void options_wipe(int argc, char **argv, char **envp);
+
+/* option_routes.c */
+
+/* Append the list of --advertise-routes, --accept-routes or --exit-node to r, and skip
+ * duplicates. Returns 0, or -1 with the bad item and the reason in why. */
+int route_option_add(enum opt_id id, const char *s, struct route_options *r,
+    char *why, size_t len);
+/* Check the routes against the other options. Returns 0, or -1 with a message in err. */
+int route_options_check(const struct conf *c, char *err, size_t len);
+
+/* settings.c */
+
+/* Memory that stays valid until pool_free(). These exit when out of memory. */
+char *pool_alloc(size_t size);
+char *pool_copy(const char *bytes, size_t len); /* appends a NUL */
+char *pool_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+void pool_free(void);
+
+/* Returns the items of a list with commas that the other list lacks. */
+const char *list_without(const char *list, const char *other);
+/* Set a value without checking it. The items of a list are appended. */
+void settings_add(struct settings *s, enum opt_id id, const char *value);
+/* In these comparisons NULL equals "". */
+bool value_eq(const char *a, const char *b);
+bool settings_eq(const struct settings *a, const struct settings *b);
+/* Returns the option of s that is id or excludes it, or NOPTS. */
+enum opt_id settings_overrider(const struct settings *s, enum opt_id id);
+/* Put the current directory before all relative paths. */
+void settings_make_absolute(struct settings *s);
+/* Does the path mean the same file to a later process? */
+bool path_is_permanent(const char *path);
+
+extern const char *const source_names[SOURCE_FILE + 1];
+/* The source that decides an option, and its value there, which may be NULL. */
+enum source sources_origin(const struct sources *s, enum opt_id id);
+const char *sources_value(const struct sources *s, enum opt_id id);
+/* Copy an error message. If it names an --option from the file, put "FILE:LINE: " first. */
+const char *sources_locate(const struct sources *s, const char *message);
+
+/* config_text.c, config_file.c: a string that is returned is an error, and NULL success. */
+
+/* Fill the settings from the bytes. After a mistake they still have all good lines. */
+const char *config_parse(struct config_file *f);
+/* Change a setting in the bytes; "" removes it. Call config_parse() afterwards. */
+const char *
+config_edit(struct config_file *f, enum opt_id id, const char *value);
+
+/* Set the directory of the files. Until then there are none, so that tests do not depend
+ * on the machine's. */
+void config_use_dir(const char *dir);
+/* Read the bytes of the chosen file, or if that is NULL of the interface's, which may be
+ * missing. */
+const char *
+config_read(struct config_file *f, const char *interface, const char *chosen);
+/* Do both have the same bytes? */
+bool config_eq(const struct config_file *a, const struct config_file *b);
+/* Why the commands must not write the file, such as "is a link". */
+const char *config_why_read_only(const struct config_file *f);
+/* Write the bytes atomically to the path with this suffix; without bytes, remove that
+ * file. Returns 0, or -1 after logging the error. */
+int config_write(const struct config_file *f, const char *suffix);
+
+/* variables.c */
+
+#define SERVICE_ENV_FILE "/etc/default/wesher"
+
+/* Strip blanks and a pair of quotes from a variable's value, in place. */
+char *variable_trim(char *s);
+/* Apply NAME=VALUE, which is modified. Returns the daemon's option, or NOPTS. */
+enum opt_id variable_assign(struct settings *s, char *assignment);
+/* Apply an environment file, if it exists. origin gets the path for each option there. */
+void
+variables_read(const char *path, struct settings *s, const char *origin[NOPTS]);
+/* Under systemd, warn of each line of the unit's environment files that has not arrived. */
+void variables_warn_dropped(const char *interface, char *const *envp);
+/* For a start by hand, warn of each setting that only the service would have. */
+void variables_warn_unused(const char *interface, const struct sources *used);
+
+/* resolve.c: errors return -1 with a message in err. */
+
+void conf_defaults(struct conf *c);
+/* Parse a value into its field. label precedes it in a message: "--mtu " or
+ * "WESHER_MTU=". */
+int opt_apply(enum opt_id id, const char *label, const char *value,
+    struct conf *c, struct options *o, char *err, size_t errlen);
+/* Refuse given options that exclude each other. */
+int options_check_exclusions(const struct options *o, char *err, size_t errlen);
+/* Fill c for a start from o->sources and o->next, check it, and read the files of keys.
+ * Only the interface and the cluster keys of c are kept. */
+int options_resolve(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
+/* The value in c of an option that is fixed or can be saved; otherwise NULL. */
+const char *opt_format(enum opt_id id, const struct conf *c);
+
+/* start_record.c */
+
+struct start_record {
+	pid_t pid;
+	bool is_foreground;
+	struct sources sources; /* with absolute paths */
+	struct settings fixed; /* opt_format() of each fixed option */
+};
+
+/* A failure is logged as a warning. */
+void start_record_store(const struct start_record *r, const char *interface);
+/* Returns false, and zeroes r, if the last daemon has left no record. */
+bool start_record_load(struct start_record *r, const char *interface);
+/* Get the name with which the daemon was started. Without a record, guess it. */
+void start_record_host_name(const char *interface, char name[NAME_MAX_LEN + 1]);
+
+/* Make starts use the good file and variables in place of the rejected ones, until
+ * rollback_clear() or a reboot. This serves files that wesher does not write. */
+void rollback_store(const char *interface, const struct sources *good,
+    const struct sources *rejected);
+void rollback_clear(const char *interface);
+/* Returns whether it has replaced anything in s. */
+bool rollback_apply(const char *interface, struct sources *s);
+#define ROLLBACK_WARNING                                                       \
+	"the last change of the settings was rolled back, so this start uses " \
+	"the earlier ones; correct the change and run `wesher reload`"
+
+/* next_start.c */
+
+void next_start_load(struct next_start *n, const char *interface);
+/* Returns 0, or -1 after logging the error. */
+int next_start_store(const struct next_start *n, const char *interface);
+/* Is there a cluster key or an invitation? */
+bool next_start_has_secret(const struct next_start *n);
+/* All but the invitation serves only one successful start. */
+bool next_start_has_once(const struct next_start *n);
+void next_start_forget_once(const char *interface);
+void next_start_forget_invitation(const char *interface);
+
+/* invitation.c */
+
+/*
+ * The text of an invitation or a ticket is this prefix and JSON in base64, with all that
+ * a new host needs. It is decoded into a separate struct conf, in which zeros mean that
+ * the text lacks the setting.
+ */
+#define INVITATION_PREFIX "wesher-invitation-1-"
+#define TICKET_SECRET_LEN 64
+
+/* Returns the length of the text, or 0 if it is too long or a name is not UTF-8. */
+size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
+/* Find an invitation in pasted text, and wipe the text. Of several tickets it takes the
+ * newest. Returns 0, or -1 with errno: EINVAL if there is none, ENOTUNIQ if it cannot choose. */
+int invitation_read(char *text, struct conf *c);
+/* Derive the key pair with which the hosts of a ticket sign their own admissions. */
+void ticket_keys(const uint8_t secret[INVITE_SECRET_LEN],
+    uint8_t pub[SIGNING_KEY_LEN], uint8_t key[TICKET_SECRET_LEN]);
+
+/* saved_invitation.c */
+
+/*
+ * Apply the settings of o->invitation_file, or else those that an earlier start has saved.
+ * Options override these settings. Returns 0, or -1 with a message in err that reveals
+ * nothing of the file.
+ */
+int invitation_apply(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
+/* Read an invitation into text, without what surrounds it. Returns NULL, or a message. */
+const char *invitation_fetch(const char *file, char text[INVITATION_MAX]);
+/* Save the settings of an invitation, or discard the saved settings with --init. */
+void saved_invitation_update(const struct conf *c, const struct options *o);
+
+/* saved_admins.c */
+
+#define ADMISSION_NEEDS_KEY "--admission: give --admin-key, too"
+
+/* Before a start, fill in the admission mode, the administrators and the mesh id from
+ * root's files, and update those files. Exits on an error. */
+void saved_admins_update(struct conf *c, const struct options *o);
+/* Fill in the mode and the administrators as a start would, but write nothing. */
+void saved_admins_predict(struct conf *c, bool mode_is_given);
+/* Forget the administrators, after a start with --admission off has succeeded. */
+void saved_admins_remove(const char *interface);
+/* Get the administrators' keys of the last start, with replaced keys mapped to their
+ * successors. Returns false if there are none. */
+bool saved_admins_read(const char *interface, struct admins *out);
+/* Was admission enabled at the last start? */
+bool saved_admins_exist(const char *interface);
+/* Returns root's ledger, which is valid until the next call, or NULL if it is
+ * unreadable. */
+const struct ledger *saved_ledger(const char *interface);
+
+/* saved_names.c */
+
+/* Before a start and after saved_admins_update(), note this host's name. Returns true if the
+ * host had that name before, and has got its WireGuard key of that time back. */
+bool saved_names_update(const struct conf *c, const struct options *o);
+
+/* saved_ports.c */
+
+/* Load c->saved_ports, and add the ports of --join to the file. --init discards the
+ * file. */
+void saved_ports_update(struct conf *c);
+
+/* saved_rules.c */
+
+#define RULES_NEED_KEY                                                    \
+	"--require-rules: signed rules need --admin-key; without it use " \
+	"--rules-file"
+
+struct saved_rules {
+	struct rules signed_rules;
+	struct rules local; /* from --rules-file at the last start */
+	uint32_t required; /* the minimum version that an invitation demands */
+	bool free_slot; /* index of the file's slot for the next signed rules */
+	bool signer_is_retired;
+	/* The file is in use, but has no valid signed rules. */
+	bool is_damaged;
+	/* It has rules that a stranger signed, or for a different mesh. */
+	bool is_foreign;
+};
+
+/*
+ * Read root's files of access rules. Signed rules must be for this mesh, and by an
+ * administrator or a former one. The documents stay valid until the next call. This also
+ * reloads the result of saved_ledger().
+ */
+void saved_rules_read(const char *interface, struct saved_rules *s);
+/* Before a start and after saved_admins_update(), put the access rules into c and a.
+ * Exits on an error. */
+void saved_rules_start(
+    struct conf *c, const struct options *o, struct launch_access *a);
+/* Read and compile a file. Returns what rules_compile() returns, and logs errors. A file
+ * without rules and tests gets a warning if allows_empty is set, and is an error if not. */
+uint8_t *
+rules_file_compile(const char *file, struct rules *r, bool allows_empty);
+
+/* service.c */
+
+/* The position of this process in the process tree. */
+struct service_place {
+	pid_t pid, parent;
+	bool under_init; /* Process 1 is a container's minimal init. */
+};
+void service_place(struct service_place *at);
+/* Must the daemon stay in the foreground? It must if a supervisor waits for it, or if a
+ * container stops when it exits. */
+bool
+service_needs_foreground(char *const *envp, const struct service_place *at);
+/* Is this process run by a systemd unit? */
+bool service_is_unit(char *const *envp);
+/* Check for the capabilities that the options need, since systemd units and containers
+ * withhold some. Returns 0, or -1 with a message in err. */
+int service_check_capabilities(const struct conf *c, const struct runas *as,
+    char *const *envp, char *err, size_t errlen);
+
+/* text_file.c */
+
+/* The buffer size for a file of max bytes. UTF-16 can grow when it is converted to UTF-8.
+ * The caller wipes the buffer. */
+#define TEXT_BUFFER_SIZE(max) (2 * (max) + 2)
+
+/* Read up to EOF or max bytes. Returns the length, or -1 with errno. On a terminal a pause
+ * after a line ends the input, unless is_incomplete(), which may be NULL, expects more. */
+ssize_t text_file_read_bytes(
+    int fd, char *buf, size_t max, bool (*is_incomplete)(const char *text));
+/* Convert the bytes to a UTF-8 string in place. Returns false if they are not text. */
+bool text_file_decode(char *buf, size_t len, size_t max);
+/* Read and convert a file, where "-" is standard input. Returns 0, or -1 with errno: EFBIG
+ * if the file has max bytes or more, and EILSEQ if it is not text. */
+int text_file_read(const char *file, char *buf, size_t max,
+    bool (*is_incomplete)(const char *text));
+/* Describe such an errno for an error message. */
+const char *text_file_error(int error);
+/* Remove comment lines, and the line breaks and quote marks that a mail adds. Returns the
+ * text after head, or NULL if head is missing. */
+char *pasted_text_after(char *text, const char *head);
+
+#endif

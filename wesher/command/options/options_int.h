@@ -1,0 +1,67 @@
+#ifndef WESHER_COMMAND_OPTIONS_OPTIONS_INT_H
+#define WESHER_COMMAND_OPTIONS_OPTIONS_INT_H
+
+#include "common/sys/sys.h"
+#include "wesher/command/options/options.h"
+
+/* option_value.c */
+
+extern const char *const admission_names[ADMISSION_REQUIRE + 1];
+
+/* Return the next item of a comma-separated list without surrounding blanks, and advance
+ * *s past it. Empty items are skipped. Returns NULL at the end of the list. */
+const char *value_next_item(const char **s, size_t *len);
+
+/* root_file.c */
+
+#define ROOT_PATH_SIZE (sizeof(PRIV_DIR) + 64)
+
+const char *root_file_path(
+    const char *interface, const char *suffix, char path[ROOT_PATH_SIZE]);
+/* Read a text file of at most max bytes. Returns a string for free(3), or NULL with
+ * errno, which is EPERM if a user other than root can write the file. */
+char *root_file_load(const char *interface, const char *suffix, size_t max);
+/* Replace a text file atomically, or remove it if the text is empty. Returns 0 or -errno. */
+int
+root_file_replace(const char *interface, const char *suffix, const char *text);
+/*
+ * The same during a start. On failure a warning
+ * names the option that the next start will need. Nothing is written while a daemon holds
+ * its lock: this start is going to fail, and must not change that daemon's files.
+ */
+void root_file_store(const char *interface, const char *suffix,
+    const char *text, const char *option);
+/* Returns what ledger_open() returns. After an error the ledger is empty. */
+int root_ledger_open(struct ledger *l, const char *interface, bool writable);
+
+/* saved_signers.c */
+
+/* What root's files say about the keys whose signatures count. */
+struct signers {
+	const char *interface;
+	const struct ledger *ledger; /* empty if it is unreadable */
+	struct admins at_last_start, present;
+};
+
+/* Is the key an administrator, or a former one whose successor is? */
+bool signers_have(const struct signers *s, const uint8_t key[ADMIN_KEY_LEN]);
+/* List the former administrators. A start does so before it saves the present ones. */
+void signers_save(const struct signers *s);
+
+/* saved_admins.c */
+
+/* The ledger in the result is valid until the next call of saved_ledger(). */
+struct signers saved_admins_signers(const char *interface);
+
+/* service.c */
+
+/* Explain why opening a file failed with that errno, and what to do about it. */
+void service_file_error(
+    const char *path, int error, char *const *envp, char *why, size_t whylen);
+
+/* text_file.c */
+
+/* Strip blanks, quotes (typographic ones too), commas and semicolons from both ends. */
+char *pasted_text_strip(char *s);
+
+#endif

@@ -1,0 +1,270 @@
+/*
+ * Applies an invitation at a start, and saves its settings for later starts. Only root
+ * reads and writes that file, which has one line:
+ *
+ *	FINGERPRINT OVERLAY-NET CLUSTER-PORT WIREGUARD-PORT ALLOW-STATIC HOST-NAME
+ *
+ * The fingerprint is a hash of the secret, and tells a new invitation from one that
+ * stays in the options.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "wesher/command/options/options_int.h"
+
+#define INVITED_SUFFIX ".invited"
+#define TEXT_SIZE      512
+/* A mail or a ticket system may have a long text around the invitation. */
+#define FILE_MAX ((size_t)8 * INVITATION_MAX)
+
+struct invited_file {
+	char fingerprint[FINGERPRINT_TEXT];
+	char name[NAME_MAX_LEN + 1];
+	struct mesh_settings mesh_settings;
+};
+
+static bool
+parse(char *text, struct invited_file *s)
+{
+	const char *field[5];
+	size_t i;
+
+	text[strcspn(text, "\n")] = '\0';
+	for (i = 0; i < 5; i++)
+		if ((field[i] = strsep(&text, " ")) == NULL || text == NULL)
+			return false;
+	strlcpy(s->fingerprint, field[0], sizeof(s->fingerprint));
+	(void)value_overlay(field[1], &s->mesh_settings.overlay);
+	s->mesh_settings.cluster_port = (uint16_t)strtonum(
+	    field[2], 1, UINT16_MAX, NULL);
+	s->mesh_settings.wireguard_port = (uint16_t)strtonum(
+	    field[3], 1, UINT16_MAX, NULL);
+	s->mesh_settings.allow_static = strcmp(field[4], "1") == 0;
+	strlcpy(s->name, text, sizeof(s->name));
+	return true;
+}
+
+/* Zeroes s if there is no usable file. */
+static void
+load(const char *interface, struct invited_file *s)
+{
+	char *text = root_file_load(interface, INVITED_SUFFIX, TEXT_SIZE);
+
+	if (text == NULL || !parse(text, s))
+		memset(s, 0, sizeof(*s));
+	free(text);
+}
+
+void
+saved_invitation_update(const struct conf *c, const struct options *o)
+{
+	const struct mesh_settings *s = &o->invited;
+	char text[TEXT_SIZE] = "", net[IPNET_STRLEN];
+
+	if (c->invitation.is_set)
+		snprintf(text, sizeof(text), "%s %s %u %u %d %s\n",
+		    o->fingerprint,
+		    s->overlay.ip.len != 0 ? ipnet_str(&s->overlay, net) : "-",
+		    s->cluster_port, s->wireguard_port, s->allow_static,
+		    c->hostname);
+	if (c->invitation.is_set || c->init)
+		root_file_store(
+		    c->interface, INVITED_SUFFIX, text, "the invitation");
+}
+
+static void
+apply_settings(
+    struct conf *c, const struct options *o, const struct mesh_settings *s)
+{
+	if (s->overlay.ip.len != 0 && !o->given[O_OVERLAY_NET])
+		c->overlay = s->overlay;
+	if (s->cluster_port != 0 && !o->given[O_CLUSTER_PORT])
+		c->cluster_port = s->cluster_port;
+	if (s->wireguard_port != 0 && !o->given[O_WIREGUARD_PORT])
+		c->wireguard_port = s->wireguard_port;
+	if (!o->given[O_ALLOW_STATIC])
+		c->allow_static = s->allow_static;
+}
+
+/* On a terminal, the lines of a wrapped invitation may be pasted one by one. */
+static bool
+is_incomplete(const char *text)
+{
+	char copy[FILE_MAX + 1];
+	struct conf scratch = {0};
+	bool cut;
+
+	strlcpy(copy, text, sizeof(copy));
+	cut = invitation_read(copy, &scratch) == -1 &&
+	      strstr(text, INVITATION_PREFIX) != NULL;
+	sodium_memzero(&scratch, sizeof(scratch));
+	sodium_memzero(copy, sizeof(copy));
+	return cut;
+}
+
+/* Returns 0, or an errno: ENODATA for an empty file, and EINVAL for a different text. */
+static int
+read_invitation(const char *file, struct conf *inv)
+{
+	char text[TEXT_BUFFER_SIZE(FILE_MAX)];
+	int error = 0;
+
+	if (text_file_read(file, text, FILE_MAX, is_incomplete) == -1)
+		error = errno;
+	else if (text[strspn(text, " \t\r\n")] == '\0' &&
+		 strcmp(file, "-") != 0)
+		error = ENODATA;
+	else if (invitation_read(text, inv) == -1)
+		error = errno;
+	sodium_memzero(text, sizeof(text));
+	return error;
+}
+
+/* Returns NULL, or the reason why this host cannot start with the invitation. */
+static const char *
+apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
+    const struct invited_file *s)
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	uint32_t i;
+
+	for (i = 0; i < inv->njoin; i++)
+		if (value_join(inv->join[i], c) == -1)
+			return "more than 64 hosts to join: give fewer with "
+			       "--join";
+	(void)crypto_generichash(hash, sizeof(hash), inv->invitation.secret,
+	    INVITE_SECRET_LEN, NULL, 0);
+	sodium_bin2hex(
+	    o->fingerprint, sizeof(o->fingerprint), hash, sizeof(hash));
+	c->invitation = inv->invitation;
+	c->invitation.is_new = strcmp(s->fingerprint, o->fingerprint) != 0;
+	/* A disk image may contain the key of a first start, made when the package was
+	 * installed. */
+	o->is_clone = s->name[0] != '\0'
+			  ? strcmp(s->name, c->hostname) != 0
+			  : inv->invitation.ticket.sig.kind == RECORD_TICKET &&
+				!saved_admins_exist(c->interface);
+	if (c->invitation.is_new && inv->nkeys == 0 && o->given[O_ADMISSION] &&
+	    c->admission == ADMISSION_OFF)
+		return "it cannot be used with --admission off";
+	memcpy(c->keys[0], inv->keys[0], CLUSTER_KEY_LEN);
+	c->nkeys = inv->nkeys;
+	memcpy(c->mesh, inv->mesh, MESH_ID_LEN);
+	c->v1_ended = inv->v1_ended;
+	if (c->admins.n == 0 &&
+	    (c->invitation.is_new || !saved_admins_exist(c->interface)))
+		c->admins = inv->admins;
+	o->invited_rules = inv->required_rules;
+	o->invited = (struct mesh_settings){inv->overlay, inv->cluster_port,
+	    inv->wireguard_port, inv->allow_static};
+	return NULL;
+}
+
+static const char *
+explain_error(const char *file, int error, char *const *envp, char why[200])
+{
+	if (error == ENOTUNIQ)
+		return "it has several invitations; keep only the one for this "
+		       "host";
+	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
+	    error == EFBIG)
+		return "expected the line that `wesher invite` printed";
+	service_file_error(file, error, envp, why, 200);
+	return why;
+}
+
+const char *
+invitation_fetch(const char *file, char text[INVITATION_MAX])
+{
+	struct conf inv = {0};
+	int error = read_invitation(file, &inv);
+	char why[200], shown[80];
+
+	if (error == 0 && invitation_write(&inv, text) == 0)
+		error = EFBIG;
+	sodium_memzero(&inv, sizeof(inv));
+	if (error == 0)
+		return NULL;
+	return pool_printf("--invitation-file %s: %s",
+	    value_for_error(file, shown, sizeof(shown)),
+	    explain_error(file, error, environ, why));
+}
+
+/* Apply the invitation that `wesher up` has kept. Returns NULL, or an error message. */
+static const char *
+apply_kept_invitation(
+    struct conf *c, struct options *o, const struct invited_file *s)
+{
+	char text[INVITATION_MAX];
+	const char *error = "it is damaged; give it again";
+	struct conf inv;
+
+	strlcpy(text, o->next.invitation, sizeof(text));
+	if (invitation_read(text, &inv) == 0)
+		error = apply_invitation(c, o, &inv, s);
+	sodium_memzero(&inv, sizeof(inv));
+	return error;
+}
+
+/* Returns NULL, or an error message. */
+static const char *
+apply_invitation_file(struct conf *c, struct options *o, char *const *envp,
+    const struct invited_file *s, char why[200])
+{
+	struct conf inv = {0};
+	const int error = read_invitation(o->invitation_file, &inv);
+	const char *failed = error == 0 ? apply_invitation(c, o, &inv, s)
+					: NULL;
+
+	sodium_memzero(&inv, sizeof(inv));
+	if (error == 0)
+		return failed;
+	/* The administrator may delete the invitation file once it has been used. */
+	if ((error == ENOENT || error == ENODATA) && !c->init &&
+	    saved_admins_exist(c->interface)) {
+		options_warn(o,
+		    "--invitation-file %s: there is no invitation, so "
+		    "this host starts with what it has saved",
+		    value_for_error(o->invitation_file, why, 80));
+		return NULL;
+	}
+	return explain_error(o->invitation_file, error, envp, why);
+}
+
+int
+invitation_apply(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen)
+{
+	char why[200], shown[80];
+	const char *error = NULL;
+	struct invited_file s = {0};
+
+	/* Roll back an unfinished start first. No earlier step reads root's files. */
+	if (!o->only_check)
+		start_undo_recover(c->interface);
+	if (!c->init)
+		load(c->interface, &s);
+	o->invited = s.mesh_settings;
+	strlcpy(o->invited_as, s.name, sizeof(o->invited_as));
+	if (o->invitation_file != NULL)
+		error = apply_invitation_file(c, o, envp, &s, why);
+	if (error != NULL) {
+		snprintf(err, errlen, "--invitation-file %s: %s",
+		    value_for_error(o->invitation_file, shown, sizeof(shown)),
+		    error);
+		return -1;
+	}
+	if (o->uses_next && o->next.invitation[0] != '\0' &&
+	    (error = apply_kept_invitation(c, o, &s)) != NULL) {
+		snprintf(
+		    err, errlen, "the invitation of `wesher up`: %s", error);
+		return -1;
+	}
+	apply_settings(c, o, &o->invited);
+	return 0;
+}

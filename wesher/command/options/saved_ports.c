@@ -1,0 +1,59 @@
+/*
+ * Keeps the ports of --join across restarts. The sandbox must allow TCP to them, or a
+ * saved member on such a port cannot be joined. They do not come from the state file,
+ * because the gossip process could then choose the rules of its next sandbox. Only
+ * root reads and writes the file, which has one port on each line, newest first.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/options/options_int.h"
+
+#define PORTS_SUFFIX ".ports"
+#define TEXT_SIZE    (CONF_SAVED_PORTS * sizeof("65535\n"))
+
+static void
+load(struct conf *c)
+{
+	char *text = root_file_load(c->interface, PORTS_SUFFIX, TEXT_SIZE);
+	char *rest = text;
+	size_t n = 0;
+
+	if (text == NULL && errno == EPERM)
+		log_warnx(PRIV_DIR "/%s" PORTS_SUFFIX
+				   ": ignored: not only root can write it",
+		    c->interface);
+	while (rest != NULL && n < CONF_SAVED_PORTS)
+		c->saved_ports[n++] = (uint16_t)strtonum(
+		    strsep(&rest, "\n"), 1, UINT16_MAX, NULL);
+	free(text);
+}
+
+static void
+store(const struct conf *c)
+{
+	char text[TEXT_SIZE] = "";
+	struct conf_ports allowed;
+	size_t len = 0, i;
+
+	/* The first port is the cluster port, which is always allowed. */
+	conf_ports(c, &allowed);
+	for (i = 1; i < allowed.n && i <= CONF_SAVED_PORTS; i++)
+		len += (size_t)snprintf(
+		    text + len, sizeof(text) - len, "%u\n", allowed.port[i]);
+	root_file_store(c->interface, PORTS_SUFFIX, text, "--join");
+}
+
+void
+saved_ports_update(struct conf *c)
+{
+	if (!c->init)
+		load(c);
+	if (c->init || c->njoin > 0)
+		store(c);
+}

@@ -1,0 +1,66 @@
+/*
+ * What `wesher status` says about access rules and preshared keys. Nothing is printed
+ * if the mesh has neither.
+ */
+#include <stdio.h>
+
+#include "wesher/command/client/client.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/show/show_int.h"
+
+static bool
+is_online(const json_t *m)
+{
+	return reply_is(m, "state", "alive") || reply_is(m, "state", "suspect");
+}
+
+static void
+print_list(
+    FILE *out, const char *head, const char *what, const struct name_list *list)
+{
+	char text[sizeof(list->text) + 100] = "";
+
+	name_list_append(text, sizeof(text), what, list);
+	fprintf(out, "%s%s\n", head, text);
+}
+
+static void
+print_psk(FILE *out, const json_t *doc)
+{
+	struct name_list without = {0};
+	char buf[CELL_SIZE];
+	const json_t *m;
+	size_t i, with = 0;
+
+	if (!reply_is(doc, "psk_mode", "on") &&
+	    !reply_is(doc, "psk_mode", "require"))
+		return;
+	json_array_foreach(json_object_get(doc, "members"), i, m)
+	{
+		if (reply_is_true(m, "psk"))
+			with++;
+		else if (is_online(m))
+			name_list_add(
+			    &without, reply_text(m, "name", buf, sizeof(buf)));
+	}
+	snprintf(buf, sizeof(buf), "preshared key in %zu tunnel%s", with,
+	    with == 1 ? "" : "s");
+	print_list(out, buf, "without it", &without);
+}
+
+void
+print_access(FILE *out, const json_t *doc)
+{
+	const json_t *rules = json_object_get(doc, "rules");
+	const long long version = reply_number(rules, "enforced");
+
+	if (version != 0)
+		fprintf(out, "access rules of version %lld%s", version,
+		    reply_is_true(rules, "file") ? " and of --rules-file" : "");
+	else if (reply_is_true(rules, "file"))
+		fputs("access rules of --rules-file", out);
+	if (version != 0 || reply_is_true(rules, "file"))
+		fprintf(out, ", packets dropped: %lld\n",
+		    reply_number(rules, "dropped"));
+	print_psk(out, doc);
+}

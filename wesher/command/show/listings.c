@@ -1,0 +1,196 @@
+/*
+ * The simple tables: routes and devices in `wesher status`, and admitted hosts, tickets
+ * and expelled names in `wesher members`.
+ */
+#include <string.h>
+
+#include "wesher/command/client/client.h"
+#include "wesher/command/show/show_int.h"
+
+#define COLUMNS_MAX	 5
+#define KEY_CHARS_SHOWN	 8
+#define PREFIX_WIDTH_MAX 43 /* of an IPv6 prefix */
+
+struct listing_row {
+	char cell[COLUMNS_MAX][CELL_SIZE];
+	char remark[CELL_SIZE + 16]; /* follows the last cell directly */
+};
+
+struct listing {
+	const char *key; /* of the array in the daemon's answer */
+	const char *heads[COLUMNS_MAX + 1]; /* end with NULL */
+	size_t width_max; /* A longer cell does not widen its column. */
+	void (*fill_row)(const json_t *obj, struct listing_row *r);
+};
+
+static void
+print_cell(FILE *out, const char *text, size_t width, bool is_last)
+{
+	const size_t n = display_width(text);
+
+	fputs(text, out);
+	if (!is_last)
+		fprintf(out, "%*s", (int)(n < width ? width - n : 0) + 2, "");
+}
+
+/* An empty array prints nothing, not even the heads. */
+static void
+print_listing(FILE *out, const json_t *doc, const struct listing *l)
+{
+	const json_t *list = json_object_get(doc, l->key);
+	size_t width[COLUMNS_MAX], ncols, i, col, n;
+	struct listing_row r;
+
+	if (json_array_size(list) == 0)
+		return;
+	for (ncols = 0; l->heads[ncols] != NULL; ncols++)
+		width[ncols] = strlen(l->heads[ncols]);
+	for (i = 0; i < json_array_size(list); i++) {
+		l->fill_row(json_array_get(list, i), &r);
+		for (col = 0; col < ncols; col++)
+			if ((n = display_width(r.cell[col])) > width[col] &&
+			    n <= l->width_max)
+				width[col] = n;
+	}
+	fputc('\n', out);
+	for (col = 0; col < ncols; col++)
+		print_cell(out, l->heads[col], width[col], col + 1 == ncols);
+	fputc('\n', out);
+	for (i = 0; i < json_array_size(list); i++) {
+		r.remark[0] = '\0';
+		l->fill_row(json_array_get(list, i), &r);
+		for (col = 0; col < ncols; col++)
+			print_cell(
+			    out, r.cell[col], width[col], col + 1 == ncols);
+		fprintf(out, "%s\n", r.remark);
+	}
+}
+
+static void
+route_row(const json_t *obj, struct listing_row *r)
+{
+	char buf[CELL_SIZE];
+
+	reply_text(obj, "prefix", r->cell[0], CELL_SIZE);
+	if (reply_has_text(obj, "real")) {
+		strlcat(r->cell[0], "=", CELL_SIZE);
+		strlcat(r->cell[0], reply_text(obj, "real", buf, sizeof(buf)),
+		    CELL_SIZE);
+	}
+	reply_text(obj, "router", r->cell[1], CELL_SIZE);
+	reply_text(obj, "state", r->cell[2], CELL_SIZE);
+	if (reply_has_text(obj, "why"))
+		snprintf(r->remark, sizeof(r->remark), ": %s",
+		    reply_text(obj, "why", buf, sizeof(buf)));
+	else if (reply_has_text(obj, "standby"))
+		snprintf(r->remark, sizeof(r->remark), ", standby %s",
+		    reply_text(obj, "standby", buf, sizeof(buf)));
+}
+
+static void
+device_row(const json_t *obj, struct listing_row *r)
+{
+	char buf[CELL_SIZE];
+
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
+	reply_text(obj, "overlay", r->cell[1], CELL_SIZE);
+	reply_text(obj, "gateway", r->cell[2], CELL_SIZE);
+	if (reply_has_text(obj, "why"))
+		snprintf(r->remark, sizeof(r->remark), ": %s",
+		    reply_text(obj, "why", buf, sizeof(buf)));
+	else if (reply_has_number(obj, "handshake"))
+		snprintf(r->remark, sizeof(r->remark), ", handshake %s ago",
+		    format_age(
+			reply_number(obj, "handshake"), buf, sizeof(buf)));
+}
+
+void
+print_routes_and_devices(FILE *out, const json_t *doc)
+{
+	static const struct listing routes = {"routes",
+	    {"ROUTE", "ROUTER", "STATE"}, PREFIX_WIDTH_MAX, route_row};
+	static const struct listing devices = {"devices",
+	    {"DEVICE", "OVERLAY", "GATEWAY"}, PREFIX_WIDTH_MAX, device_row};
+
+	print_listing(out, doc, &routes);
+	print_listing(out, doc, &devices);
+}
+
+static void
+put_date(const json_t *obj, const char *key, char *cell)
+{
+	if (reply_has_number(obj, key))
+		date_str(reply_number(obj, key), cell);
+	else
+		strlcpy(cell, "-", CELL_SIZE);
+}
+
+static void
+put_signer(const json_t *obj, char *cell)
+{
+	char text[CELL_SIZE / 2];
+
+	if (reply_has_text(obj, "ticket"))
+		snprintf(cell, CELL_SIZE, "ticket %s",
+		    reply_text(obj, "ticket", text, sizeof(text)));
+	else if (reply_has_text(obj, "key"))
+		snprintf(cell, CELL_SIZE, "key %.*s%s", KEY_CHARS_SHOWN,
+		    reply_text(obj, "key", text, sizeof(text)),
+		    reply_is_true(obj, "old_format") ? ", version 1 signature"
+						     : "");
+	else
+		strlcpy(cell, "NOT ADMITTED", CELL_SIZE);
+}
+
+static void
+member_row(const json_t *obj, struct listing_row *r)
+{
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
+	reply_text(obj, "state", r->cell[1], CELL_SIZE);
+	reply_text(obj, "mode", r->cell[2], CELL_SIZE);
+	put_date(obj, "since", r->cell[3]);
+	put_signer(obj, r->cell[4]);
+}
+
+static void
+expelled_row(const json_t *obj, struct listing_row *r)
+{
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
+	put_date(obj, "since", r->cell[1]);
+	put_signer(obj, r->cell[2]);
+}
+
+static void
+ticket_row(const json_t *obj, struct listing_row *r)
+{
+	reply_text(obj, "id", r->cell[0], CELL_SIZE);
+	reply_text(obj, "names", r->cell[1], CELL_SIZE);
+	reply_text(obj, "state", r->cell[2], CELL_SIZE);
+	put_date(obj, "expires", r->cell[3]);
+	put_signer(obj, r->cell[4]);
+}
+
+void
+show_admissions(FILE *out, const json_t *doc)
+{
+	static const struct listing members = {"members",
+	    {"NAME", "STATE", "MODE", "SINCE", "BY"}, CELL_SIZE, member_row};
+	static const struct listing tickets = {"tickets",
+	    {"TICKET", "NAMES", "STATE", "EXPIRES", "BY"}, CELL_SIZE,
+	    ticket_row};
+	static const struct listing expelled = {
+	    "expelled", {"EXPELLED", "SINCE", "BY"}, CELL_SIZE, expelled_row};
+	const json_t *keys = json_object_get(doc, "keys");
+	char text[CELL_SIZE];
+	size_t i;
+
+	fprintf(out, "mesh %s\n", reply_text(doc, "mesh", text, sizeof(text)));
+	for (i = 0; i < json_array_size(keys); i++)
+		fprintf(out, "administrator's key %s\n",
+		    reply_string(json_array_get(keys, i), text, sizeof(text)));
+	if (reply_is_true(doc, "old_format"))
+		fputs(V1_SIGNATURES_NOTICE "\n", out);
+	print_listing(out, doc, &members);
+	print_listing(out, doc, &tickets);
+	print_listing(out, doc, &expelled);
+}

@@ -1,0 +1,206 @@
+/* The output of `wesher status NAME`: everything about one member. */
+#include <sys/param.h>
+
+#include <string.h>
+
+#include "wesher/command/client/client.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/show/show_int.h"
+
+static void
+print_field(FILE *out, const char *label, const char *text)
+{
+	fprintf(out, "  %-14s  %s\n", label, text);
+}
+
+/* Print a string or boolean field of the member, if it is present. */
+static void
+print_json_field(FILE *out, const char *label, const json_t *m, const char *key)
+{
+	const json_t *value = json_object_get(m, key);
+	char buf[CELL_SIZE];
+
+	if (json_is_boolean(value))
+		print_field(out, label, json_is_true(value) ? "yes" : "no");
+	else if (json_is_string(value))
+		print_field(out, label, reply_string(value, buf, sizeof(buf)));
+}
+
+static void
+print_tunnel(FILE *out, const json_t *m)
+{
+	const json_t *age = json_object_get(m, "handshake");
+	char buf[CELL_SIZE] = "never";
+
+	if (reply_has_text(m, "why")) {
+		print_json_field(out, "no tunnel", m, "why");
+		return;
+	}
+	print_json_field(out, "endpoint", m, "endpoint");
+	if (json_is_integer(age)) {
+		format_age(json_integer_value(age), buf, sizeof(buf));
+		strlcat(buf, " ago", sizeof(buf));
+	}
+	print_field(out, "handshake", buf);
+	print_field(out, "received",
+	    format_bytes(reply_number(m, "rx"), buf, sizeof(buf)));
+	print_field(
+	    out, "sent", format_bytes(reply_number(m, "tx"), buf, sizeof(buf)));
+	if (reply_has_text(m, "path"))
+		print_field(out, "path", format_path(m, buf, sizeof(buf)));
+}
+
+static void
+print_candidates(FILE *out, const json_t *list)
+{
+	char addr[CELL_SIZE], kind[CELL_SIZE], outcome[CELL_SIZE];
+	size_t i, width = 0, kind_width = 0;
+	const json_t *c;
+
+	json_array_foreach(list, i, c)
+	{
+		width = MAX(
+		    width, strlen(reply_text(c, "addr", addr, sizeof(addr))));
+		kind_width = MAX(kind_width,
+		    strlen(reply_text(c, "kind", kind, sizeof(kind))));
+	}
+	json_array_foreach(list, i, c)
+	{
+		fprintf(out, "  %-14s  %-*s  %-*s  %s\n",
+		    i == 0 ? "candidates" : "", (int)width,
+		    reply_text(c, "addr", addr, sizeof(addr)), (int)kind_width,
+		    reply_text(c, "kind", kind, sizeof(kind)),
+		    reply_text(c, "outcome", outcome, sizeof(outcome)));
+	}
+}
+
+static void
+print_outage(FILE *out, const json_t *outage)
+{
+	char age[32];
+
+	if (outage == NULL)
+		return;
+	fprintf(out, "  %-14s  no tunnel for %s\n", "warning",
+	    format_age(reply_number(outage, "age"), age, sizeof(age)));
+	print_json_field(out, "cause", outage, "why");
+	print_json_field(out, "what helps", outage, "help");
+}
+
+static void
+print_program(FILE *out, const json_t *m)
+{
+	if (reply_is(m, "dialect", "ours"))
+		print_field(out, "program", "wesher");
+	else if (reply_is(m, "dialect", "v0.3"))
+		print_field(out, "program", "Go wesher v0.3");
+	else if (reply_is(m, "dialect", "v0.2"))
+		print_field(out, "program", "Go wesher v0.2");
+}
+
+static void
+print_problems(FILE *out, const json_t *doc, const json_t *m)
+{
+	const json_t *conflict = json_object_get(m, "conflict");
+	const json_t *lacking = json_object_get(
+	    json_object_get(doc, "cluster_key"), "lacking");
+	size_t i;
+
+	for (i = 0; i < json_array_size(lacking); i++)
+		if (json_equal(
+			json_array_get(lacking, i), json_object_get(m, "name")))
+			print_field(out, "cluster key", "lacks the one in use");
+	print_json_field(out, "same name at", conflict, "addr");
+	print_json_field(out, "note", m, "note");
+}
+
+static void
+print_member(FILE *out, const json_t *doc, const json_t *m)
+{
+	char buf[CELL_SIZE], age[32];
+
+	fprintf(out, "%s  ", reply_text(m, "name", buf, sizeof(buf)));
+	fprintf(out, "%s for %s\n", reply_text(m, "state", buf, sizeof(buf)),
+	    format_age(reply_number(m, "since"), age, sizeof(age)));
+	print_json_field(out, "overlay", m, "overlay");
+	print_json_field(out, "announced as", m, "addr");
+	if (json_is_number(json_object_get(m, "rtt")))
+		print_field(out, "round trip", format_rtt(m, buf, sizeof(buf)));
+	print_tunnel(out, m);
+	print_candidates(out, json_object_get(m, "candidates"));
+	print_json_field(out, "public key", m, "pubkey");
+	print_json_field(out, "admitted", m, "admitted");
+	print_json_field(out, "behind NAT", m, "behind_nat");
+	print_json_field(out, "offers a relay", m, "offers_relay");
+	if (!reply_is(doc, "psk_mode", "off"))
+		print_json_field(out, "preshared key", m, "psk");
+	if (reply_number(m, "rules_version") != 0)
+		fprintf(out, "  %-14s  version %lld\n", "access rules",
+		    reply_number(m, "rules_version"));
+	print_program(out, m);
+	print_problems(out, doc, m);
+	print_outage(out, member_outage(m));
+}
+
+/* Match the name itself, or its escaped form as copied from the table. */
+static bool
+has_name(const json_t *obj, const json_t *name)
+{
+	char shown[CELL_SIZE];
+
+	return json_equal(json_object_get(obj, "name"), name) ||
+	       strcmp(reply_text(obj, "name", shown, sizeof(shown)),
+		   json_string_value(name)) == 0;
+}
+
+/* Returns doc itself for this host, NULL for an unknown name. */
+static json_t *
+find_member(json_t *doc, const char *name)
+{
+	json_t *members = json_object_get(doc, "members"), *found = NULL;
+	json_t *wanted = json_text(name);
+	size_t i;
+
+	if (wanted == NULL)
+		return NULL;
+	if (has_name(doc, wanted))
+		found = doc;
+	for (i = 0; found == NULL && i < json_array_size(members); i++)
+		if (has_name(json_array_get(members, i), wanted))
+			found = json_array_get(members, i);
+	json_decref(wanted);
+	return found;
+}
+
+int
+status_member(const char *json, size_t len, const char *name,
+    json_t *candidates, bool as_json, FILE *out, char *err, size_t errlen)
+{
+	json_t *doc = status_load(json, len, err, errlen);
+	json_t *m;
+	int ret;
+
+	if (doc == NULL)
+		return STATUS_NONE;
+	m = find_member(doc, name);
+	ret = m == NULL || member_lacks_tunnel(m) ||
+		      (m == doc && is_locked_out(doc))
+		  ? STATUS_PARTIAL
+		  : STATUS_WHOLE;
+	if (m == doc)
+		json_object_del(doc, "members");
+	else if (json_is_array(candidates))
+		json_object_set(m, "candidates", candidates);
+	if (m == NULL)
+		snprintf(err, errlen,
+		    "%s: no member has this name; wesher status lists them",
+		    name);
+	else if (as_json)
+		show_json(out, m);
+	else if (m == doc)
+		print_summary(out, doc, true);
+	else
+		print_member(out, doc, m);
+	json_decref(doc);
+	return ret;
+}

@@ -1,0 +1,127 @@
+/* The daemon's list of problems, as `wesher status` and `wesher up` print it. */
+#include "wesher/command/client/client.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/show/show_int.h"
+
+static void
+print_cause(FILE *out, const json_t *entry)
+{
+	char buf[CELL_SIZE];
+
+	fputs(reply_text(entry, "cause", buf, sizeof(buf)), out);
+	fprintf(out, " (%s)\n", reply_text(entry, "code", buf, sizeof(buf)));
+	fprintf(out, "  %s\n", reply_text(entry, "remedy", buf, sizeof(buf)));
+}
+
+void
+show_problem(FILE *out, const char *prefix, const json_t *problem)
+{
+	char buf[CELL_SIZE];
+
+	fprintf(out, "%s%s: ", prefix,
+	    reply_text(problem, "subject", buf, sizeof(buf)));
+	print_cause(out, problem);
+}
+
+static enum problem_code
+code_of(const json_t *entry)
+{
+	return problem_code_named(reply_raw(entry, "code"));
+}
+
+/* Returns the line above an entry that affects all of this host's traffic, or NULL. */
+static const char *
+headline(const json_t *doc, enum problem_code code)
+{
+	switch (code) {
+	case PROBLEM_NO_NETWORK:
+		return "this host has no address to announce";
+	case PROBLEM_NOT_ADMITTED:
+	case PROBLEM_INVITATION_ENDED:
+	case NOTE_UNADMITTED:
+		return "NOT ADMITTED: members with --admission require ignore "
+		       "this host;";
+	case PROBLEM_NAME_CONFLICT:
+	case PROBLEM_GAVE_UP:
+	case NOTE_NAME_CLAIMED:
+		return "CONFLICT: a different host has this host's name";
+	case PROBLEM_FILTER_FAILED:
+	case PROBLEM_RULES_MISSING:
+	case NOTE_DEFAULT_DENY:
+		if (reply_is(
+			json_object_get(doc, "rules"), "filter", "no_tunnels"))
+			return "NO TUNNELS, because this host cannot filter "
+			       "them:";
+		return "CLOSED (default deny), only replies, ping and gossip "
+		       "come in:";
+	default:
+		return NULL;
+	}
+}
+
+/* The cause of a note that warns names its subject itself. */
+static void
+print_list(FILE *out, const json_t *doc, const char *key, const char *prefix)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(doc, key), i, entry)
+	{
+		const enum problem_code code = code_of(entry);
+		const char *head = headline(doc, code);
+
+		if (head != NULL) {
+			fprintf(out, "warning: %s\n", head);
+			show_problem(out, "  ", entry);
+		} else if (code >= PROBLEM_CODES && code < PROBLEM_KINDS &&
+			   problem_kinds[code].warns) {
+			fputs("warning: ", out);
+			print_cause(out, entry);
+		} else if (prefix != NULL)
+			show_problem(out, prefix, entry);
+	}
+}
+
+/* After an upgrade, a daemon without the list may run until its restart. */
+static void
+warn_of_older_daemon(FILE *out, const json_t *doc)
+{
+	const json_t *admission = json_object_get(doc, "admission");
+	char buf[CELL_SIZE];
+
+	if (json_is_false(json_object_get(admission, "admitted")))
+		fprintf(out, "warning: %s\n  %s\n",
+		    headline(doc, NOTE_UNADMITTED),
+		    reply_text(admission, "why", buf, sizeof(buf)));
+	if (reply_has_text(doc, "version"))
+		fputs("the daemon is older than this command; restart it to "
+		      "see all warnings\n",
+		    out);
+}
+
+void
+print_warnings(FILE *out, const json_t *doc, bool verbose)
+{
+	print_list(out, doc, "problems", "warning: ");
+	print_list(out, doc, "notes", verbose ? "note: " : NULL);
+	if (json_object_get(doc, "notes") == NULL)
+		warn_of_older_daemon(out, doc);
+}
+
+bool
+is_locked_out(const json_t *doc)
+{
+	const json_t *problem;
+	size_t i;
+
+	json_array_foreach(json_object_get(doc, "problems"), i, problem)
+	{
+		if (problem_is_refusal(code_of(problem)) ||
+		    (code_of(problem) == PROBLEM_RENAMED &&
+			!reply_is(
+			    json_object_get(doc, "admission"), "mode", "off")))
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,86 @@
+/*
+ * How is the daemon's JSON shown? As tables, details, a graph or clean JSON. Other hosts
+ * choose names and reasons, so every string is escaped. A missing field is left out or
+ * shown as "-" or 0, since the daemon may be of an older release.
+ */
+#ifndef WESHER_COMMAND_SHOW_SHOW_H
+#define WESHER_COMMAND_SHOW_SHOW_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+#include <jansson.h>
+
+#define CELL_SIZE \
+	1100 /* fits 255 bytes that are escaped to 4 characters each */
+
+/* Exit status of wesher status. */
+enum status_exit {
+	STATUS_WHOLE =
+	    0, /* Every alive member has a tunnel with a handshake. */
+	STATUS_PARTIAL = 1, /* Some have none, or the name is unknown. */
+	STATUS_NONE = 2 /* There is no daemon, or no valid answer. */
+};
+
+/* The status_ functions print the daemon's answer to `status` or `graph`. They return
+ * an enum status_exit, and with STATUS_NONE put a message into err. */
+
+/* table.c */
+
+int
+status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen);
+/* Print the table with the details of this host above it. */
+int status_verbose(
+    const char *json, size_t len, FILE *out, char *err, size_t errlen);
+int
+status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen);
+/* Turn the colouring of states in the table on or off. */
+void status_set_colours(bool on);
+
+/* member.c */
+
+/* Print one member or this host. candidates is the array from the daemon's answer to
+ * `candidates`, or NULL. An unknown name also puts a message into err. */
+int status_member(const char *json, size_t len, const char *name,
+    json_t *candidates, bool as_json, FILE *out, char *err, size_t errlen);
+
+/* graph.c */
+
+/* Print a graph for Graphviz. Solid edges are recent handshakes with this host, and
+ * dashed edges are reports that a member is alive. */
+int
+status_graph(const char *json, size_t len, FILE *out, char *err, size_t errlen);
+
+/* listings.c */
+
+/* Print the daemon's answer to `members`. */
+void show_admissions(FILE *out, const json_t *doc);
+
+/* check.c */
+
+/* Print the results of `check`. Returns false if a needed port is not open, or if large
+ * packets are dropped. */
+bool show_checks(FILE *out, const json_t *doc, bool as_json);
+
+/* diagnosis.c */
+
+/* Print the steps, problems, notes and drops of `wesher doctor`. */
+void show_diagnosis(FILE *out, const json_t *report);
+
+/* event.c */
+
+/* Print one event, given as len bytes without the newline. Returns 0, or -1 with err. */
+int show_event(const char *line, size_t len, bool json, FILE *out, char *err,
+    size_t errlen);
+
+/* format.c */
+
+/* Print a document or a part of it as indented, pure ASCII JSON. */
+void show_json(FILE *out, const json_t *doc);
+
+/* problems.c */
+
+/* Print an element of the status's "problems": its cause, and below that its remedy. */
+void show_problem(FILE *out, const char *prefix, const json_t *problem);
+
+#endif

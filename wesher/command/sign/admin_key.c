@@ -1,0 +1,216 @@
+/*
+ * The administrator's key, an Ed25519 key encrypted with a passphrase and Argon2id.
+ * Its file is a line of text:
+ *
+ *	wesher-admin-key-1 PUBLIC ENCRYPTED
+ *
+ * Both are base64. ENCRYPTED is the salt, the nonce, and a secretbox of the secret key.
+ */
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/command/sign/sign_int.h"
+
+#define KEY_FILE_HEAD "wesher-admin-key-1"
+
+/* Argon2id parameters of key file version 1. */
+#define ARGON2_PASSES 3
+#define ARGON2_MEMORY (64u << 20)
+
+#define PUB_TEXT       BASE64_SIZE(ADMIN_KEY_LEN)
+#define ENCRYPTED_TEXT BASE64_SIZE(sizeof(struct admin_key_encrypted))
+#define FILE_MAX       8192
+
+static int
+derive_file_key(const char *passphrase, const struct admin_key_encrypted *s,
+    uint8_t key[crypto_secretbox_KEYBYTES])
+{
+	if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, passphrase,
+		strlen(passphrase), s->salt, ARGON2_PASSES, ARGON2_MEMORY,
+		crypto_pwhash_ALG_ARGON2ID13) == 0)
+		return 0;
+	log_errorx("out of memory: the passphrase takes 64 MB");
+	return -1;
+}
+
+/* Encrypt an unlocked key into a new file. No file is left after an error. */
+static int
+write_key(struct admin_key *k, const char *file, const char *passphrase)
+{
+	struct admin_key_encrypted *s = &k->encrypted;
+	uint8_t key[crypto_secretbox_KEYBYTES];
+	char line[sizeof(KEY_FILE_HEAD) + PUB_TEXT + ENCRYPTED_TEXT + 2],
+	    pub[PUB_TEXT], encrypted[ENCRYPTED_TEXT];
+	int len, fd, r;
+
+	randombytes_buf(s, sizeof(*s));
+	if (derive_file_key(passphrase, s, key) == -1)
+		return -1;
+	crypto_secretbox_easy(
+	    s->box, k->secret, sizeof(k->secret), s->nonce, key);
+	sodium_memzero(key, sizeof(key));
+	key_str(k->pub, pub);
+	sodium_bin2base64(
+	    encrypted, sizeof(encrypted), (uint8_t *)s, sizeof(*s), BASE64);
+	len = snprintf(
+	    line, sizeof(line), KEY_FILE_HEAD " %s %s\n", pub, encrypted);
+	fd = open(file, FILE_O_NEW, 0600);
+	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
+	if (fd != -1)
+		close(fd);
+	if (r == 0) {
+		file_sync_parent(file);
+		return 0;
+	}
+	if (fd != -1)
+		(void)unlink(file);
+	log_errorx("%s: %s%s", file, strerror(-r),
+	    r == -EEXIST ? "; it may be the only copy of a key: move it away"
+			 : "");
+	return -1;
+}
+
+int
+admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
+{
+	*k = (struct admin_key){.file = file, .is_unlocked = true};
+	crypto_sign_keypair(k->pub, k->secret);
+	return write_key(k, file, passphrase);
+}
+
+bool
+admin_key_parse(char *text, struct admin_key *k)
+{
+	const char *rest = pasted_text_after(text, KEY_FILE_HEAD);
+
+	return rest != NULL &&
+	       (rest = base64_take(k->pub, ADMIN_KEY_LEN, rest)) != NULL &&
+	       base64_take(&k->encrypted, sizeof(k->encrypted), rest) != NULL;
+}
+
+#define ADVICE_NO_FILE                                                      \
+	"; run this on the host that has the administrator's key, or give " \
+	"--admin-file (`wesher admin new` makes the first key)"
+
+int
+admin_key_read(struct admin_key *k, const char *file)
+{
+	char text[TEXT_BUFFER_SIZE(FILE_MAX)];
+
+	*k = (struct admin_key){.file = file};
+	if (text_file_read(file, text, FILE_MAX, NULL) == -1)
+		log_errorx("%s: %s%s", file, text_file_error(errno),
+		    errno == ENOENT ? ADVICE_NO_FILE : "");
+	else if (!admin_key_parse(text, k))
+		log_errorx("%s: not a key of `wesher admin new`", file);
+	else
+		return 0;
+	return -1;
+}
+
+int
+admin_key_decrypt(struct admin_key *k, const struct passphrase *p)
+{
+	const struct admin_key_encrypted *s = &k->encrypted;
+	uint8_t key[crypto_secretbox_KEYBYTES], pub[ADMIN_KEY_LEN];
+	unsigned i;
+
+	for (i = 0; i < p->n && !k->is_unlocked; i++) {
+		if (derive_file_key(p->variant[i], s, key) == -1)
+			return -1;
+		k->is_unlocked = crypto_secretbox_open_easy(k->secret, s->box,
+				     sizeof(s->box), s->nonce, key) == 0;
+		sodium_memzero(key, sizeof(key));
+	}
+	if (!k->is_unlocked) {
+		log_errorx("%s: wrong passphrase", k->file);
+		return -1;
+	}
+	crypto_sign_ed25519_sk_to_pk(pub, k->secret);
+	if (memcmp(pub, k->pub, sizeof(pub)) == 0)
+		return 0;
+	log_errorx(
+	    "%s: damaged: its public key is a different one; use a backup",
+	    k->file);
+	return -1;
+}
+
+int
+admin_key_unlock(struct admin_key *k, const char *option, const char *pass_file)
+{
+	struct passphrase p;
+	int ret;
+
+	if (k->is_unlocked)
+		return 0;
+	if ((ret = passphrase_get(option, pass_file, &p)) == 0)
+		ret = admin_key_decrypt(k, &p);
+	sodium_memzero(&p, sizeof(p));
+	return ret;
+}
+
+/* A symbolic link to the file stays valid, and the file keeps its owner when root runs
+ * this. */
+int
+admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
+{
+	char path[PATH_MAX], next[PATH_MAX + 8];
+	struct stat st;
+
+	if (realpath(k->file, path) == NULL || stat(path, &st) == -1) {
+		log_error("%s", k->file);
+		return -1;
+	}
+	snprintf(next, sizeof(next), "%s.tmp", path);
+	if (write_key(k, next, passphrase) == -1)
+		return -1;
+	if ((st.st_uid != geteuid() &&
+		lchown(next, st.st_uid, st.st_gid) == -1) ||
+	    rename(next, path) == -1) {
+		log_error("cannot replace %s", path);
+		(void)unlink(next);
+		return -1;
+	}
+	file_sync_parent(path);
+	return 0;
+}
+
+int
+admin_key_create(struct admin_key *k, const char *file, const char *option,
+    const char *pass_file)
+{
+	struct passphrase p;
+	int ret;
+
+	if ((ret = passphrase_get_new(option, pass_file, &p)) == 0)
+		ret = admin_key_new(k, file, p.variant[0]);
+	sodium_memzero(&p, sizeof(p));
+	return ret;
+}
+
+int
+admin_key_successor(
+    struct admin_key *k, const char *file, const struct options *o)
+{
+	const char *pass_file = o->new_pass_file != NULL ? o->new_pass_file
+							 : o->pass_file;
+
+	if (access(file, F_OK) == -1)
+		return admin_key_create(
+		    k, file, "new-passphrase-file", pass_file);
+	if (pass_file == NULL)
+		fprintf(stderr, "the new key is that of %s\n", file);
+	return admin_key_read(k, file) == -1
+		   ? -1
+		   : admin_key_unlock(k, "new-passphrase-file", pass_file);
+}

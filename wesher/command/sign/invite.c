@@ -1,0 +1,76 @@
+/* Builds and prints the invitations and tickets of `wesher invite` and `wesher admit`. */
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/command/sign/sign_int.h"
+
+/* The members' addresses in an invitation, in addition to those of --join. */
+#define ADDRESSES_MAX 6
+
+static void
+add_address(const struct priv_ep *ep, struct conf *t, uint32_t most)
+{
+	char text[IPPORT_STRLEN];
+	struct ipport at;
+
+	if (t->njoin < most && priv_ep_from(&at, ep) && at.ip.len != 0)
+		(void)value_join(ipport_str(&at, text), t);
+}
+
+int
+invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t)
+{
+	uint32_t i;
+
+	for (i = 0; i < c->njoin && i < CONF_JOIN - ADDRESSES_MAX; i++)
+		(void)value_join(c->join[i], t);
+	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
+		add_address(&r->join_addrs[i], t, c->njoin + ADDRESSES_MAX);
+	if (t->njoin == 0) {
+		log_errorx(
+		    "cannot invite: no member is known that a new host can "
+		    "reach; see `wesher status`, or name one with --join");
+		return -1;
+	}
+	memcpy(t->mesh, r->mesh, MESH_ID_LEN);
+	if (value_overlay(r->overlay, &t->overlay) == -1)
+		t->overlay.ip.len = 0;
+	t->cluster_port = r->cluster_port;
+	t->wireguard_port = r->wireguard_port;
+	t->allow_static = r->allow_static != 0;
+	randombytes_buf(t->invitation.secret, INVITE_SECRET_LEN);
+	return 0;
+}
+
+int
+invitation_plan_ticket(
+    struct signing_plan *p, const struct options *o, const struct conf *t)
+{
+	uint8_t pub[SIGNING_KEY_LEN], key[TICKET_SECRET_LEN];
+
+	ticket_keys(t->invitation.secret, pub, key);
+	sodium_memzero(key, sizeof(key));
+	return plan_ticket(p, o->ticket, o->expires, pub);
+}
+
+int
+invitation_print(const struct conf *t)
+{
+	char text[INVITATION_MAX + 1];
+	int ret;
+
+	if (invitation_write(t, text) == 0) {
+		log_errorx("cannot invite: a name is not valid UTF-8, or "
+			   "--join has too many hosts");
+		return -1;
+	}
+	/* The buffer of stdio is neither locked nor wiped. */
+	(void)setvbuf(stdout, NULL, _IONBF, 0);
+	(void)strlcat(text, "\n", sizeof(text));
+	ret = fputs(text, stdout);
+	sodium_memzero(text, sizeof(text));
+	if (ret != EOF)
+		return 0;
+	log_error("cannot write to standard output");
+	return -1;
+}

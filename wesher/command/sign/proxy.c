@@ -1,0 +1,288 @@
+/*
+ * Commands that sign, or that prepare a request, never parse what the gossip
+ * process wrote, since that process may be compromised.
+ *
+ *	command		root; has the passphrase and the administrator's key
+ *	  proxy		root; forked before the command read any secret
+ *	    worker	_wesher; one for each question, parses the answer
+ *
+ * The proxy stays root because the daemon checks the uid of each connect(2). It has
+ * no terminal and no descriptor of the command, so a worker cannot read the passphrase
+ * or the invitation from them. The command receives only structs of fixed size.
+ */
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/log.h"
+#include "wesher/command/client/client.h"
+#include "wesher/command/sign/sign_int.h"
+
+#define PROXY_FD   (STDERR_FILENO + 1)
+#define OUTPUT_MAX 4096
+
+struct answer {
+	int status; /* the worker's exit status */
+	char output[OUTPUT_MAX]; /* the worker's standard output and error */
+	union report report;
+};
+
+/* ---- the proxy ---- */
+
+/* Fork a worker to answer one question. Returns 0 or -1. */
+static int
+run_worker(const struct conf *c, const struct options *o,
+    const struct question *q, struct answer *a, struct snapshot *snapshot)
+{
+	union report *shared = mmap(NULL, sizeof(*shared),
+	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	size_t len = 0;
+	int out[2], status;
+	ssize_t n;
+	pid_t pid;
+
+	if (shared == MAP_FAILED || pipe(out) == -1 || (pid = fork()) == -1)
+		return -1;
+	if (pid == 0) {
+		if (dup2(out[1], STDOUT_FILENO) == -1 ||
+		    dup2(out[1], STDERR_FILENO) == -1)
+			_exit(2);
+		closefrom(STDERR_FILENO + 1);
+		_exit(proxy_work(c, o, q, shared, snapshot));
+	}
+	close(out[1]);
+	while (len < OUTPUT_MAX &&
+	       (n = read(out[0], a->output + len, OUTPUT_MAX - len)) > 0)
+		len += (size_t)n;
+	close(out[0]);
+	if (waitpid(pid, &status, 0) == -1 || !WIFEXITED(status))
+		return -1;
+	a->status = WEXITSTATUS(status);
+	a->report = *shared;
+	return munmap(shared, sizeof(*shared));
+}
+
+/* Leave the terminal, and close all descriptors but the socket, which becomes
+ * PROXY_FD. Returns 0 or -1. */
+static int
+detach(int sock)
+{
+	int fd, null;
+
+	if (setsid() == -1 || dup2(sock, PROXY_FD) == -1)
+		return -1;
+	closefrom(PROXY_FD + 1);
+	if ((null = open("/dev/null", O_RDWR)) == -1)
+		return -1;
+	for (fd = 0; fd < PROXY_FD; fd++)
+		if (dup2(null, fd) == -1)
+			return -1;
+	return close(null);
+}
+
+/* Answer questions until the command ends. Returns the exit status. */
+static int
+serve_questions(
+    const struct conf *c, const struct options *o, struct snapshot *snapshot)
+{
+	struct answer a = {0};
+	struct question q;
+
+	/* If SIGCHLD was ignored, waitpid(2) would give no status. */
+	(void)signal(SIGCHLD, SIG_DFL);
+	while (recv(PROXY_FD, &q, sizeof(q), 0) == sizeof(q)) {
+		if (run_worker(c, o, &q, &a, snapshot) == -1 ||
+		    send(PROXY_FD, &a, sizeof(a), MSG_NOSIGNAL) == -1)
+			return 1;
+		sodium_memzero(&a, sizeof(a));
+	}
+	return 0;
+}
+
+/* ---- the command ---- */
+
+int
+proxy_start(
+    struct proxy *p, const struct conf *c, const struct options *o, bool find)
+{
+	int sv[2];
+
+	strlcpy(p->interface, c->interface, sizeof(p->interface));
+	if (find && daemon_interface(c, o, p->interface) == -1)
+		return -1;
+	p->shared = mmap(NULL, sizeof(*p->shared), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (p->shared == MAP_FAILED ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET, 0, sv) == -1 ||
+	    (p->pid = fork()) == -1) {
+		log_error("fork");
+		return -1;
+	}
+	if (p->pid == 0) {
+		struct options pinned = *o;
+		struct conf mesh = *c;
+
+		/* Pin the interface, so that root's files and all answers belong to
+		 * the same mesh. */
+		strlcpy(mesh.interface, p->interface, sizeof(mesh.interface));
+		pinned.given[O_INTERFACE] |= find;
+		_exit(detach(sv[1]) == -1
+			  ? 1
+			  : serve_questions(&mesh, &pinned, p->shared));
+	}
+	close(sv[1]);
+	p->fd = sv[0];
+	return 0;
+}
+
+void
+proxy_stop(struct proxy *p)
+{
+	close(p->fd);
+	(void)waitpid(p->pid, NULL, 0);
+	(void)munmap(p->shared, sizeof(*p->shared));
+}
+
+/* Escape the output here, because a compromised worker would not escape it. */
+static void
+print_output(const struct answer *a, FILE *out)
+{
+	char line[OUTPUT_MAX];
+	const char *s;
+	size_t len;
+
+	for (s = a->output; *s != '\0'; s += len + (s[len] == '\n')) {
+		len = strcspn(s, "\n");
+		fprintf(out, "%s\n", log_vis(line, sizeof(line), s, len));
+	}
+}
+
+static int
+ask_proxy(
+    const struct proxy *p, enum topic topic, const char *text, struct answer *a)
+{
+	struct question q = {.topic = topic};
+
+	strlcpy(q.text, text, sizeof(q.text));
+	if (send(p->fd, &q, sizeof(q), MSG_NOSIGNAL) == -1 ||
+	    recv(p->fd, a, sizeof(*a), 0) != sizeof(*a)) {
+		log_errorx("cannot ask the daemon: the process that reads its "
+			   "answer failed; try again");
+		memset(a, 0, sizeof(*a));
+		return 2;
+	}
+	a->output[OUTPUT_MAX - 1] = '\0';
+	if (a->status == 0)
+		return 0;
+	print_output(a, stderr);
+	return a->status == 1 ? 1 : 2;
+}
+
+int
+proxy_host(const struct proxy *p, struct host_report *out)
+{
+	struct answer a;
+	int status = ask_proxy(p, TOPIC_HOST, "", &a);
+
+	*out = a.report.host;
+	out->name[NAME_MAX_LEN] = '\0';
+	return status;
+}
+
+void
+host_report_add_join_addrs(
+    const struct host_report *r, struct snapshot *snapshot)
+{
+	size_t n = REPORT_ADDRS_MAX;
+
+	while (n-- > 0) {
+		if (r->join[n].ip.len == 0)
+			continue;
+		memmove(&snapshot->join_addrs[1], &snapshot->join_addrs[0],
+		    (SNAPSHOT_ADDRS_MAX - 1) * sizeof(snapshot->join_addrs[0]));
+		snapshot->join_addrs[0] = r->join[n];
+	}
+}
+
+int
+proxy_invited(const struct proxy *p, struct invited_report *out)
+{
+	struct answer a;
+	int status = ask_proxy(p, TOPIC_INVITED, "", &a);
+	unsigned i;
+
+	*out = a.report.invited;
+	for (i = 0; i < INVITED_HOSTS_MAX; i++)
+		out->host[i].name[NAME_MAX_LEN] = '\0';
+	return status;
+}
+
+int
+proxy_device(const struct proxy *p, const char *line, struct device_report *out)
+{
+	struct answer a;
+	const int status = ask_proxy(p, TOPIC_DEVICE, line, &a);
+	bool valid;
+	size_t i;
+
+	*out = a.report.device;
+	valid = ipnet_is_valid(&out->addr) && out->nnets <= DEVICE_NETS_MAX &&
+		(out->dns.ip.len == 0 || ipnet_is_valid(&out->dns));
+	for (i = 0; valid && i < out->nnets; i++)
+		valid = ipnet_is_valid(&out->nets[i]);
+	if (status != 0 || valid)
+		return status;
+	log_errorx("the daemon's answer has no address for the device; restart "
+		   "the daemon");
+	return 2;
+}
+
+int
+proxy_snapshot(const struct proxy *p, const char *name, struct snapshot *out)
+{
+	char line[CONTROL_LINE_MAX] = "records";
+	struct answer a;
+	int status;
+
+	if (name != NULL)
+		snprintf(line, sizeof(line), "records %s", name);
+	if ((status = ask_proxy(p, TOPIC_SNAPSHOT, line, &a)) == 0)
+		snapshot_copy(out, p->shared);
+	return status;
+}
+
+int
+proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN])
+{
+	struct answer a;
+	int status = ask_proxy(p, TOPIC_CLUSTER_KEY, "", &a);
+
+	if (status == 0 &&
+	    base64_take(key, CLUSTER_KEY_LEN, a.output) == NULL) {
+		log_errorx("cannot read the cluster key; try `wesher key`");
+		status = 2;
+	}
+	sodium_memzero(&a, sizeof(a));
+	return status;
+}
+
+int
+proxy_command(const struct proxy *p, const char *line, FILE *out)
+{
+	struct answer a;
+	int status = ask_proxy(p, TOPIC_COMMAND, line, &a);
+
+	if (status != 0 || out == NULL)
+		return status;
+	print_output(&a, out);
+	return fflush(out) == EOF ? 2 : 0;
+}

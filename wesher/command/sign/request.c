@@ -1,0 +1,236 @@
+/*
+ * Writes and reads requests for offline signing. The host that wrote them may be
+ * hostile.
+ *
+ * The line with the mesh id looks like a request for the name "(mesh)", so that
+ * `wesher admit` of an older release accepts it. The admission that it signs for that
+ * line is useless: half of the public key is a constant, so nobody has the private
+ * key.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/log.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/sign/sign_int.h"
+
+/* The full snapshot of the largest mesh has about 12 MB. */
+#define REQUEST_BYTES_MAX ((size_t)16 << 20)
+
+#define MESH_NAME	   "(mesh)"
+#define HOST_LINE_HEAD	   "wesher-host-1 "
+#define SETTINGS_LINE_HEAD "wesher-settings-1 "
+
+struct mesh_line {
+	char magic[16];
+	uint8_t mesh[MESH_ID_LEN];
+	uint8_t uses_v1;
+	/* Not zeros, because an older release refuses such a key. */
+	uint8_t padding[31];
+};
+static const char mesh_line_magic[16] = "wesher request";
+
+static void
+write_identity_line(const void *bytes, const char *name, FILE *out)
+{
+	char text[BASE64_SIZE(sizeof(struct identity))];
+
+	fprintf(out, "%s %s\n",
+	    sodium_bin2base64(
+		text, sizeof(text), bytes, sizeof(struct identity), BASE64),
+	    name);
+}
+
+static void
+write_settings(const struct snapshot *r, FILE *out)
+{
+	char text[IPPORT_STRLEN];
+	struct ipport at;
+	size_t i;
+
+	fprintf(out, SETTINGS_LINE_HEAD "%s %u %u %d", r->overlay,
+	    r->cluster_port, r->wireguard_port, r->allow_static != 0);
+	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
+		if (priv_ep_from(&at, &r->join_addrs[i]) && at.ip.len != 0)
+			fprintf(out, " %s", ipport_str(&at, text));
+	fputc('\n', out);
+}
+
+/* The signer needs a version 1 signature only if its time is not in the past. */
+static bool
+signer_needs_entry(const struct snapshot_entry *e)
+{
+	if (e->record.sig.kind >= RECORD_V1_ADMISSION)
+		return e->record.sig.time >= time(NULL);
+	return !e->is_host;
+}
+
+void
+request_write(const struct request *r, bool whole, FILE *out)
+{
+	const struct snapshot *snapshot = r->snapshot;
+	struct mesh_line m = {.uses_v1 = snapshot->uses_v1 != 0};
+	char text[RECORD_BASE64];
+	uint32_t i;
+
+	if (r->has_host)
+		write_identity_line(&r->id, r->name, out);
+	if (!snapshot_has_mesh(snapshot))
+		return;
+	memcpy(m.magic, mesh_line_magic, sizeof(m.magic));
+	memcpy(m.mesh, snapshot->mesh, MESH_ID_LEN);
+	memset(m.padding, 1, sizeof(m.padding));
+	write_identity_line(&m, MESH_NAME, out);
+	if (whole)
+		write_settings(snapshot, out);
+	for (i = 0; i < snapshot->n; i++) {
+		const struct snapshot_entry *e = &snapshot->entry[i];
+
+		if (whole || signer_needs_entry(e))
+			fprintf(out, "%s%s%s\n",
+			    e->is_host ? HOST_LINE_HEAD : RECORD_LINE_HEAD,
+			    e->is_host ? (e->is_alive ? "alive " : "away ")
+				       : "",
+			    record_str(&e->record, text));
+	}
+}
+
+char *
+request_next_line(char **text)
+{
+	char *line;
+	size_t len;
+
+	while ((line = strsep(text, "\r\n")) != NULL) {
+		line += strspn(line, " \t");
+		len = strlen(line);
+		while (len > 0 && strchr(" \t", line[len - 1]) != NULL)
+			line[--len] = '\0';
+		if (len > 0 && line[0] != '#')
+			break;
+	}
+	return line;
+}
+
+static bool
+skip_prefix(char **line, const char *head)
+{
+	if (strncmp(*line, head, strlen(head)) != 0)
+		return false;
+	*line += strlen(head);
+	return true;
+}
+
+static bool
+read_settings(char *line, struct snapshot *r)
+{
+	const char *field[4], *addr;
+	struct ipport at;
+	size_t i;
+
+	for (i = 0; i < 4; i++)
+		if ((field[i] = strsep(&line, " ")) == NULL)
+			return false;
+	strlcpy(r->overlay, field[0], sizeof(r->overlay));
+	r->cluster_port = (uint16_t)strtonum(field[1], 1, UINT16_MAX, NULL);
+	r->wireguard_port = (uint16_t)strtonum(field[2], 1, UINT16_MAX, NULL);
+	r->allow_static = strcmp(field[3], "1") == 0;
+	for (i = 0;
+	     i < SNAPSHOT_ADDRS_MAX && (addr = strsep(&line, " ")) != NULL; i++)
+		if (ipport_parse(addr, &at) == 0)
+			priv_ep_to(&r->join_addrs[i], &at);
+	r->is_informed = true;
+	return true;
+}
+
+static bool
+read_snapshot_line(char *line, struct snapshot *r)
+{
+	bool is_host, is_alive = false;
+	struct record record;
+
+	if (!snapshot_has_mesh(r))
+		return false;
+	if (skip_prefix(&line, SETTINGS_LINE_HEAD))
+		return read_settings(line, r);
+	if ((is_host = skip_prefix(&line, HOST_LINE_HEAD)))
+		is_alive = skip_prefix(&line, "alive ") ||
+			   !skip_prefix(&line, "away ");
+	else if (!skip_prefix(&line, RECORD_LINE_HEAD))
+		return false;
+	return record_parse(line, &record) &&
+	       snapshot_add(r, &record, is_host, is_alive);
+}
+
+/* Does the next line begin another request? The text is not modified. */
+static bool
+next_begins_request(const char *text, const struct request *r)
+{
+	struct mesh_line m;
+
+	text += strspn(text, " \t\r\n");
+	if (base64_take(&m, sizeof(m), text) == NULL)
+		return false;
+	return snapshot_has_mesh(r->snapshot) ||
+	       (r->has_host &&
+		   memcmp(m.magic, mesh_line_magic, sizeof(m.magic)) != 0);
+}
+
+static bool
+read_line(char *line, struct request *r)
+{
+	struct mesh_line m;
+	const char *name = base64_take(&m, sizeof(m), line);
+
+	if (name == NULL)
+		return read_snapshot_line(line, r->snapshot);
+	if (*name++ != ' ' || !check_name(name, strlen(name)) ||
+	    snapshot_has_mesh(r->snapshot))
+		return false;
+	if (memcmp(m.magic, mesh_line_magic, sizeof(m.magic)) == 0) {
+		memcpy(r->snapshot->mesh, m.mesh, MESH_ID_LEN);
+		r->snapshot->uses_v1 = m.uses_v1 != 0;
+		return snapshot_has_mesh(r->snapshot);
+	}
+	if (r->has_host)
+		return false;
+	memcpy(&r->id, &m, sizeof(r->id));
+	strlcpy(r->name, name, sizeof(r->name));
+	r->has_host = true;
+	return true;
+}
+
+int
+request_read(char **text, struct request *r)
+{
+	char *line;
+
+	r->has_host = false;
+	snapshot_clear(r->snapshot);
+	while (*text != NULL) {
+		*text += strspn(*text, " \t\r\n");
+		if (**text == '#')
+			(void)strsep(text, "\r\n");
+		else if (next_begins_request(*text, r) ||
+			 (line = request_next_line(text)) == NULL)
+			break;
+		else if (!read_line(line, r))
+			return -1;
+	}
+	return r->has_host || snapshot_has_mesh(r->snapshot);
+}
+
+char *
+request_read_stdin(void)
+{
+	char *text = malloc(TEXT_BUFFER_SIZE(REQUEST_BYTES_MAX));
+
+	if (text != NULL &&
+	    text_file_read("-", text, REQUEST_BYTES_MAX, NULL) == 0)
+		return text;
+	log_errorx("cannot read standard input: %s", text_file_error(errno));
+	free(text);
+	return NULL;
+}

@@ -1,0 +1,192 @@
+/*
+ * The steps that the administrator's commands share on a member. The process that
+ * holds the key never parses the daemon's answers; see proxy.c. The mesh id and the
+ * administrators' keys come from root's files.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/log.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/sign/sign_int.h"
+
+int
+session_start(struct session *s, const struct conf *c, const struct options *o)
+{
+	bool has_daemon;
+
+	*s = (struct session){.o = o, .proxy.fd = -1};
+	has_daemon = proxy_start(&s->proxy, c, o, true) == 0;
+	if (admin_key_read(&s->key, o->admin_file) == -1)
+		return 1;
+	return has_daemon ? session_open(s) : 2;
+}
+
+int
+session_open(struct session *s)
+{
+	s->plan.snapshot = s->snapshot = snapshot_new();
+	memcpy(s->plan.signer, s->key.pub, ADMIN_KEY_LEN);
+	s->plan.ledger = saved_ledger(s->proxy.interface);
+	if (!saved_admins_read(s->proxy.interface, &s->plan.trusted)) {
+		log_errorx(
+		    "this host runs without --admin-key (--admission off): "
+		    "start it with the key that `wesher admin new` printed");
+		return 1;
+	}
+	return proxy_host(&s->proxy, &s->host);
+}
+
+void
+session_end(struct session *s)
+{
+	sodium_memzero(&s->key, sizeof(s->key));
+	plan_clear(&s->plan);
+	free(s->snapshot);
+	if (s->proxy.fd != -1)
+		proxy_stop(&s->proxy);
+}
+
+int
+session_check_key(const struct session *s)
+{
+	const struct ledger *l = s->plan.ledger;
+
+	if (admins_have(&s->plan.trusted, s->key.pub))
+		return 0;
+	log_errorx("%s: %s: give the file of a key that `wesher members` lists "
+		   "with --admin-file",
+	    s->key.file,
+	    l != NULL && ledger_is_retired(l, s->key.pub)
+		? "this key was replaced (if `wesher admin replace` has "
+		  "failed, repeat it)"
+		: "this key is not among those of --admin-key");
+	return 1;
+}
+
+int
+snapshot_check(struct snapshot *r, const struct ledger *l)
+{
+	if (l != NULL && l->head.v1_ended && !snapshot_has_mesh(r)) {
+		log_errorx("the daemon is of an older release: restart it");
+		return 1;
+	}
+	if (l == NULL || check_is_zero(l->head.mesh, MESH_ID_LEN) ||
+	    !snapshot_has_mesh(r))
+		return 0;
+	r->uses_v1 &= !l->head.v1_ended;
+	if (memcmp(r->mesh, l->head.mesh, MESH_ID_LEN) == 0)
+		return 0;
+	log_errorx("the daemon reports a mesh that is not the saved mesh of "
+		   "this host; restart the daemon");
+	return 1;
+}
+
+int
+session_load_snapshot(struct session *s, const char *name)
+{
+	int ret;
+
+	plan_clear(&s->plan);
+	s->plan.now = (uint32_t)time(NULL);
+	/* Read the ledger again, since `wesher invite` may have waited for hours. */
+	if ((s->plan.ledger = saved_ledger(s->proxy.interface)) != NULL)
+		ledger_update_admins(s->plan.ledger, &s->plan.trusted);
+	if (!s->host.has_records)
+		snapshot_clear(s->snapshot);
+	else if ((ret = proxy_snapshot(&s->proxy, name, s->snapshot)) != 0)
+		return ret;
+	return snapshot_check(s->snapshot, s->plan.ledger);
+}
+
+int
+session_unlock(struct session *s)
+{
+	return admin_key_unlock(&s->key, "passphrase-file", s->o->pass_file) ==
+	       -1;
+}
+
+/* A daemon of 0.1.0 has a separate command for each kind of record. */
+static int
+publish_v1(
+    const struct proxy *p, const struct record *r, bool is_self, FILE *out)
+{
+	char v1_sig[V1_SIG_TEXT], line[CONTROL_LINE_MAX],
+	    id[BASE64_SIZE(sizeof(r->subject))];
+
+	sodium_bin2base64(id, sizeof(id), (const uint8_t *)&r->subject,
+	    sizeof(r->subject), BASE64);
+	if (is_self)
+		snprintf(line, sizeof(line), "admitted %s %s", id,
+		    v1_sig_str(r, v1_sig));
+	else
+		snprintf(line, sizeof(line), "%s %s %s",
+		    r->sig.kind == RECORD_V1_ADMISSION ? "invite" : "expel",
+		    v1_sig_str(r, v1_sig), r->name);
+	return proxy_command(p, line, out);
+}
+
+int
+records_publish(const struct proxy *p, const struct record *v, size_t n,
+    bool replace, FILE *out)
+{
+	char text[RECORD_BASE64], line[CONTROL_LINE_MAX];
+	size_t i;
+	int ret = 0;
+
+	for (i = 0; i + 1 < n && ret == 0; i++) {
+		snprintf(
+		    line, sizeof(line), "stage %s", record_str(&v[i], text));
+		ret = proxy_command(p, line, NULL);
+	}
+	snprintf(line, sizeof(line), "publish %s%s", replace ? "replace " : "",
+	    record_str(&v[n - 1], text));
+	return ret != 0 ? ret : proxy_command(p, line, out);
+}
+
+int
+session_publish(struct session *s, FILE *out)
+{
+	const struct record *r = s->plan.records;
+
+	if (session_unlock(s) != 0)
+		return 1;
+	plan_sign(&s->plan, s->key.secret);
+	if (r->sig.kind < RECORD_V1_ADMISSION)
+		return records_publish(
+		    &s->proxy, r, s->plan.nrecords, s->o->replace, out);
+	return publish_v1(&s->proxy, r,
+	    r->sig.kind == RECORD_V1_ADMISSION &&
+		strcmp(r->name, s->host.name) == 0,
+	    out);
+}
+
+int
+session_admit_self(struct session *s)
+{
+	char name[NAME_MAX_LEN + 1];
+	struct identity id;
+	int ret;
+
+	if (this_host_name(&s->host, s->proxy.interface, name) == -1 ||
+	    this_host_identity(&s->host, s->proxy.interface, &id) == -1)
+		return 1;
+	if ((ret = session_load_snapshot(s, name)) != 0)
+		return ret;
+	if (plan_is_expelled(&s->plan, name)) {
+		log_errorx(
+		    "this host was expelled: run the command on a member");
+		return 1;
+	}
+	if (plan_admit(&s->plan, name, &id) == -1)
+		return 1;
+	if (s->o->new_mesh)
+		return session_publish(s, NULL);
+	fprintf(stderr, "admitting this host, %s, first\n", name);
+	if (s->host.has_records && s->host.is_alone && !s->snapshot->has_id)
+		fputs("that begins a new mesh: hosts of an earlier one take "
+		      "nothing that is signed here\n",
+		    stderr);
+	return session_publish(s, NULL);
+}

@@ -1,0 +1,397 @@
+/*
+ * What does the administrator's key sign? A command gets a membership snapshot from the
+ * daemon through the proxy, or from a request. From the snapshot it builds a signing plan,
+ * shows the plan, and signs it. On a member, struct session ties these steps together.
+ */
+#ifndef WESHER_COMMAND_SIGN_SIGN_H
+#define WESHER_COMMAND_SIGN_SIGN_H
+
+#include <sys/types.h>
+
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <jansson.h>
+#include <sodium.h>
+
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/options/options.h"
+#include "wesher/shared/state/state.h"
+
+/* passphrase.c */
+
+/* Limits of the passphrase, in bytes. */
+#define PASSPHRASE_MAX	    1024 /* including the NUL */
+#define PASSPHRASE_MIN	    8
+#define PASSPHRASE_VARIANTS 3
+
+/*
+ * The ways to read a passphrase file, most likely first. A new key uses the first
+ * variant. The others decrypt a key that an older release has created from the same
+ * file.
+ */
+struct passphrase {
+	unsigned n;
+	char variant[PASSPHRASE_VARIANTS][PASSPHRASE_MAX];
+};
+
+/* Get the passphrase for a new key from the option's file, or else prompt twice. A
+ * short passphrase is refused. Returns 0, or -1 after logging the error. */
+int
+passphrase_get_new(const char *option, const char *file, struct passphrase *p);
+
+/* admin_key.c */
+
+#define ADMIN_SECRET_LEN 64
+
+/* The administrator's key. No daemon reads its file. The caller wipes this struct. */
+struct admin_key {
+	const char *file;
+	uint8_t pub[ADMIN_KEY_LEN];
+	struct admin_key_encrypted {
+		uint8_t salt[crypto_pwhash_SALTBYTES];
+		uint8_t nonce[crypto_secretbox_NONCEBYTES];
+		uint8_t box[crypto_secretbox_MACBYTES + ADMIN_SECRET_LEN];
+	} encrypted;
+	bool is_unlocked;
+	uint8_t secret[ADMIN_SECRET_LEN];
+};
+
+/* These functions return 0, or -1 after logging the error. */
+
+/* Generate a key and write it to a new file, with a passphrase from the terminal or
+ * from pass_file. */
+int admin_key_create(struct admin_key *k, const char *file, const char *option,
+    const char *pass_file);
+/* Unlock the key that replaces the administrator's key, or create it if the file is
+ * missing. */
+int admin_key_successor(
+    struct admin_key *k, const char *file, const struct options *o);
+/* Read the key file. This yields the public key, and needs no passphrase. */
+int admin_key_read(struct admin_key *k, const char *file);
+/* Decrypt the secret key unless that was done, with a passphrase from the terminal or
+ * from pass_file. */
+int admin_key_unlock(
+    struct admin_key *k, const char *option, const char *pass_file);
+/* Replace the file of an unlocked key with one that is encrypted with this passphrase. */
+int admin_key_change_passphrase(struct admin_key *k, const char *passphrase);
+
+/* snapshot.c */
+
+/*
+ * The membership snapshot: what a member reports about its mesh to a command that
+ * signs. It comes from the gossip process or from a request, so every byte may be
+ * forged. plan.c uses only records with a valid signature.
+ */
+#define SNAPSHOT_MAX	   (RECORDS_TOTAL_MAX + EXPELLED_MAX + MAX_PEERS + FAILED_MAX)
+#define SNAPSHOT_ADDRS_MAX 8
+
+struct snapshot_entry {
+	struct record record;
+	uint8_t is_host; /* The host presents this record itself. */
+	uint8_t is_alive;
+};
+
+/* The struct is large, but only the entries in use take up memory. */
+struct snapshot {
+	/* Zeros mean a daemon of 0.1.0, which has only version 1 signatures. */
+	uint8_t mesh[MESH_ID_LEN];
+	uint8_t has_id; /* A signed record has fixed the mesh id. */
+	uint8_t uses_v1; /* Version 1 signatures still count. */
+	uint8_t is_informed; /* The daemon has met its mesh. */
+	/* The remaining settings are for an invitation. */
+	uint8_t name_is_taken; /* by a name in another letter case */
+	uint8_t allow_static;
+	uint16_t cluster_port, wireguard_port;
+	char overlay[IPNET_STRLEN];
+	struct priv_ep join_addrs[SNAPSHOT_ADDRS_MAX];
+	uint32_t n;
+	struct snapshot_entry entry[SNAPSHOT_MAX];
+};
+
+/* Returns an empty snapshot for free(3). Exits when out of memory. */
+struct snapshot *snapshot_new(void);
+void snapshot_clear(struct snapshot *r);
+
+static inline bool
+snapshot_has_mesh(const struct snapshot *r)
+{
+	return !check_is_zero(r->mesh, MESH_ID_LEN);
+}
+
+/* plan.c */
+
+/*
+ * The records that a command is about to sign. They follow from the operator's command
+ * line, and from the snapshot entries with valid signatures. The operator sees them
+ * before the passphrase prompt.
+ */
+struct signing_plan {
+	const struct snapshot *snapshot;
+	struct admins trusted; /* the keys whose signatures count */
+	const struct ledger *ledger; /* root's ledger on this host, or NULL */
+	uint8_t signer[ADMIN_KEY_LEN];
+	uint32_t now; /* Unix time */
+	/* Allocated; the last record is the command's main effect. */
+	struct record *records;
+	size_t nrecords;
+};
+
+/* Free the records of the signing plan. */
+void plan_clear(struct signing_plan *p);
+
+/* These functions add records. They return 0, or -1 after logging the error. */
+int
+plan_admit(struct signing_plan *p, const char *name, const struct identity *id);
+int plan_expel(struct signing_plan *p, const char *name);
+int plan_ticket(struct signing_plan *p, const char *names, uint32_t seconds,
+    const uint8_t key[SIGNING_KEY_LEN]);
+/* Revoke the ticket with this id or pattern. With keep, also admit the hosts that
+ * joined with it. */
+int plan_end_ticket(struct signing_plan *p, const char *which, bool keep);
+/* End version 1 signatures. If a successor is given, it signs again all that the
+ * current key has signed. */
+int plan_upgrade(struct signing_plan *p, const uint8_t *successor);
+
+/*
+ * Check that an offline signer, which lacks this ledger, would sign nothing from the
+ * snapshot that the ledger contradicts. With a name, only that host's admission is
+ * checked. Returns 0, or -1 after logging the error.
+ */
+int plan_check_snapshot(struct signing_plan *p, const char *name);
+
+/* Print a line for each record. */
+void plan_show(const struct signing_plan *p, FILE *out);
+/* Sign the records whose signer is this key. */
+void plan_sign(struct signing_plan *p, const uint8_t secret[ADMIN_SECRET_LEN]);
+
+/* Format a record's version 1 signature as "TIME SIGNATURE": 10 digits, a blank, 88
+ * characters and a NUL. */
+#define V1_SIG_TEXT 100
+const char *v1_sig_str(const struct record *r, char text[V1_SIG_TEXT]);
+
+/* proxy.c */
+
+/* The proxy talks to the daemon for a command that stays root or holds a secret. The
+ * gossip process may have chosen every byte of the reports below. */
+struct proxy {
+	char interface[IFNAMSIZ]; /* of the daemon that it asks */
+	int fd;
+	pid_t pid;
+	struct snapshot *shared; /* memory shared with the workers */
+};
+
+#define REPORT_ADDRS_MAX 5
+
+/* What the daemon says about this host. */
+struct host_report {
+	char name[NAME_MAX_LEN + 1];
+	struct identity id;
+	uint8_t has_identity; /* The daemon runs with --admin-key. */
+	uint8_t admitted;
+	uint8_t has_records; /* The daemon knows the command `records`. */
+	uint8_t is_alone;
+	uint8_t nown_addrs; /* how many entries of join are this host's */
+	/* This host's announced and observed addresses, unless it is behind NAT.
+	 * Without has_records, the addresses of online members follow. */
+	struct priv_ep join[REPORT_ADDRS_MAX];
+};
+
+/* Insert the report's addresses before the join addresses of a snapshot. */
+void host_report_add_join_addrs(
+    const struct host_report *r, struct snapshot *snapshot);
+
+/* The hosts that ask for an admission; unused entries are zeros. */
+struct invited_report {
+	struct invited_entry {
+		char name[NAME_MAX_LEN + 1];
+		struct identity id;
+		uint8_t proof[INVITE_MAC_LEN];
+	} host[INVITED_HOSTS_MAX];
+};
+
+/* What the configuration of a new device needs. */
+#define DEVICE_NETS_MAX (2 + ACCEPTED_MAX + ADVERTISED_MAX)
+struct device_report {
+	struct ipnet addr, dns; /* dns.ip.len is 0 if there is no nameserver. */
+	uint16_t port, nnets;
+	uint16_t listen_port; /* A daemon of 1.0 reports none. */
+	struct ipnet nets[DEVICE_NETS_MAX];
+};
+
+/*
+ * Start the proxy. Call this before any secret is read, since the proxy is a fork of
+ * this process. Set find if p->interface is needed: the daemon is then looked up once,
+ * instead of for each question. Returns 0, or -1 after logging the error.
+ */
+int proxy_start(
+    struct proxy *p, const struct conf *c, const struct options *o, bool find);
+void proxy_stop(struct proxy *p);
+
+/* These return an exit status: 0, 1 (refused) or 2 (no answer). Errors are logged. */
+int proxy_host(const struct proxy *p, struct host_report *out);
+int proxy_invited(const struct proxy *p, struct invited_report *out);
+/* Send the line that adds a device. */
+int proxy_device(
+    const struct proxy *p, const char *line, struct device_report *out);
+/* Get the snapshot for one name, or for all if name is NULL. */
+int
+proxy_snapshot(const struct proxy *p, const char *name, struct snapshot *out);
+/* Read the cluster key from the saved state. The caller wipes it. */
+int proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN]);
+/* Send a command to the daemon, and print its "ok" text to out, unless out is NULL. */
+int proxy_command(const struct proxy *p, const char *line, FILE *out);
+
+/* request.c */
+
+/* The lines that `wesher request` prints and `wesher admit` reads: wesher-protocol(7),
+ * Requests. A request is a line with identity and name, and then a snapshot. */
+#define RECORD_LINE_HEAD "wesher-record-1 "
+
+struct request {
+	bool has_host; /* If false, the request has only a snapshot. */
+	struct identity id;
+	char name[NAME_MAX_LEN + 1];
+	struct snapshot *snapshot; /* owned by the caller */
+};
+
+/* With whole, also print the mesh's settings and all hosts. */
+void request_write(const struct request *r, bool whole, FILE *out);
+/* Parse the next request, and advance *text past it. The text is modified. Returns 1,
+ * 0 at the end, or -1 for an invalid line. */
+int request_read(char **text, struct request *r);
+
+/* Returns the next line without blanks around it, or NULL. Empty lines and comments are
+ * skipped. */
+char *request_next_line(char **text);
+/* Read standard input. Returns the text for free(3), or NULL after logging the error. */
+char *request_read_stdin(void);
+
+/* session.c */
+
+/*
+ * The state of a command that signs on a member, such as invite, expel, admin upgrade
+ * and admin replace. The functions log their errors, and return an exit status: 0, 1,
+ * or 2 if no daemon answers.
+ */
+struct session {
+	const struct options *o;
+	struct proxy proxy;
+	struct host_report host;
+	struct snapshot *snapshot;
+	struct admin_key key;
+	struct signing_plan plan;
+};
+
+/* Find the daemon, and read root's files and the administrator's public key. Call
+ * session_end() even if this fails. */
+int
+session_start(struct session *s, const struct conf *c, const struct options *o);
+/* The second half of session_start(), for a caller that has set o, proxy and key. */
+int session_open(struct session *s);
+void session_end(struct session *s);
+/* Fail unless the key belongs to an administrator of this mesh. */
+int session_check_key(const struct session *s);
+/* Get the snapshot for one name, or for all if name is NULL, and begin a new signing
+ * plan. */
+int session_load_snapshot(struct session *s, const char *name);
+/* Ask for the passphrase, unless the key is already unlocked. */
+int session_unlock(struct session *s);
+/* Sign the planned records and send them to the daemon. Its answer is printed to out,
+ * unless out is NULL. */
+int session_publish(struct session *s, FILE *out);
+/* Sign the admission of this host, which the first host of a mesh lacks. */
+int session_admit_self(struct session *s);
+
+/* Check a snapshot against root's ledger, which may be NULL. */
+int snapshot_check(struct snapshot *r, const struct ledger *l);
+/* Send signed records to the daemon. */
+int records_publish(const struct proxy *p, const struct record *v, size_t n,
+    bool replace, FILE *out);
+
+/* invite.c: these functions return 0, or -1 after logging the error. */
+
+/* Fill an invitation with the snapshot's settings, the hosts of --join and a new
+ * secret. */
+int
+invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t);
+/* Add the ticket that --ticket and --expires describe to the signing plan. */
+int invitation_plan_ticket(
+    struct signing_plan *p, const struct options *o, const struct conf *t);
+int invitation_print(const struct conf *t);
+
+/* signed_rules.c */
+
+/* These marks enclose the base64 text of signed access rules. */
+#define SIGNED_RULES_HEAD "wesher-rules-1:"
+#define SIGNED_RULES_END  '.'
+
+/* Print a document as text, with the prefix before each line. */
+void signed_rules_print(const struct rules *r, const char *prefix, FILE *out);
+/* Print the source text for a person to read. Control characters are escaped, because
+ * they could hide a line. */
+void signed_rules_show(const struct rules *r, const char *prefix, FILE *out);
+/*
+ * Find that text among other lines, also if it is quoted or a comment. Of several, take the
+ * highest version. r is valid until the next
+ * call, and is zeroed if there are no rules. Returns 0, or -1 after logging that the
+ * text is damaged.
+ */
+int signed_rules_find(const char *text, struct rules *r);
+/* Send a document to the daemon, print the answer to out, and check that root has
+ * saved the document. Returns an exit status. */
+int signed_rules_send(
+    const struct proxy *p, const uint8_t *b, size_t len, FILE *out);
+
+/* The access rules that the successor of the administrator's key signs again. */
+struct rules_renewal {
+	uint8_t *b; /* allocated; NULL if there is nothing to sign */
+	struct rules rules;
+};
+
+/*
+ * Choose the newer of the rules saved for the interface and the rules of a request;
+ * either argument may be NULL. If their signer is retired, or will be by the plan, show them and
+ * prepare them for signing. Rules that cannot be signed again cause a warning.
+ */
+void rules_renewal_plan(struct rules_renewal *n, const struct signing_plan *p,
+    const char *interface, const struct rules *requested);
+/* Load the rules that the successor has signed, unless this host has a later version.
+ * The key is replaced by then, so a failure only gets a warning. */
+void rules_renewal_load(const struct proxy *p, const struct rules *r);
+
+/* this_host.c */
+
+/* This host's name and keys, from sources that root can trust. The functions return 0,
+ * or -1 after logging the error. */
+
+/* Get the name with which the daemon was started. It must have reported the same. */
+int this_host_name(const struct host_report *r, const char *interface,
+    char name[NAME_MAX_LEN + 1]);
+
+/*
+ * Get the WireGuard key from wesher-priv's key file, and check that the daemon reports
+ * the same key. The signing key is taken from the report, since the gossip process
+ * owns its secret. Without root both reported keys are accepted, with a warning.
+ */
+int this_host_identity(
+    const struct host_report *r, const char *interface, struct identity *id);
+
+/* Get the public WireGuard key from wesher-priv's key file. */
+int this_host_key(const char *interface, uint8_t key[WG_KEY_LEN]);
+
+/* Warn if the invitation is for another host name. At its first use that is an error. */
+int this_host_check_invited_name(struct conf *c);
+
+/*
+ * Before a start with an invitation, fill in the seed, the proof and a ticket's
+ * admission in c->invitation, and wipe the secret. Creates the WireGuard key if the
+ * start would create it.
+ */
+int this_host_prove_invitation(struct conf *c, bool is_clone);
+
+#endif

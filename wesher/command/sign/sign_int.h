@@ -1,0 +1,79 @@
+#ifndef WESHER_COMMAND_SIGN_SIGN_INT_H
+#define WESHER_COMMAND_SIGN_SIGN_INT_H
+
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/sign/sign.h"
+
+/* passphrase.c */
+
+/* Extract the variants of a passphrase from the bytes of a file. Returns NULL, or the
+ * reason why the first variant is unfit for a new key. */
+const char *
+passphrase_parse(const char *bytes, size_t len, struct passphrase *p);
+
+/* Read the passphrase from the option's file, or prompt if file is NULL. Returns 0, or
+ * -1 after logging the error. The caller wipes p. */
+int passphrase_get(const char *option, const char *file, struct passphrase *p);
+
+/* admin_key.c */
+
+/* Parse the text of a key file. The text is modified. */
+bool admin_key_parse(char *text, struct admin_key *k);
+
+/* Make a key and write it to a new file. */
+int
+admin_key_new(struct admin_key *k, const char *file, const char *passphrase);
+/* Decrypt the secret key. */
+int admin_key_decrypt(struct admin_key *k, const struct passphrase *p);
+
+/* snapshot.c */
+
+/* Returns false if the snapshot is full. */
+bool snapshot_add(struct snapshot *r, const struct record *record, bool is_host,
+    bool is_alive);
+/* Fill the snapshot from the daemon's answer to `records`. */
+void snapshot_parse(const json_t *doc, struct snapshot *r);
+/* Copy a snapshot that another process has written, and drop malformed entries. */
+void snapshot_copy(struct snapshot *to, const struct snapshot *from);
+
+/* plan.c */
+
+/* Is the name's last valid record, in the snapshot or the ledger, an expulsion? */
+bool plan_is_expelled(const struct signing_plan *p, const char *name);
+/* Returns false if a key is all zeros, which means an expulsion in a version 1
+ * signature. */
+bool identity_is_admissible(const struct identity *id);
+
+/* Sign one record. Its signer field must already be set. */
+void record_sign(struct record *r, const uint8_t secret[ADMIN_SECRET_LEN]);
+
+/* proxy_worker.c */
+
+/* These types are shared by the proxy and its workers. */
+
+enum topic {
+	TOPIC_HOST,
+	TOPIC_INVITED,
+	TOPIC_DEVICE,
+	TOPIC_SNAPSHOT,
+	TOPIC_CLUSTER_KEY,
+	TOPIC_COMMAND
+};
+
+struct question {
+	enum topic topic;
+	char text[CONTROL_LINE_MAX]; /* a line for the daemon */
+};
+
+union report {
+	struct host_report host;
+	struct invited_report invited;
+	struct device_report device;
+};
+
+/* Drop root, and answer q in r, in the snapshot or on standard output. Returns the
+ * worker's exit status. */
+int proxy_work(const struct conf *c, const struct options *o,
+    const struct question *q, union report *r, struct snapshot *snapshot);
+
+#endif

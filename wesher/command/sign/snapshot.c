@@ -1,0 +1,109 @@
+/*
+ * Builds the membership snapshot from the daemon's answer, and copies it out of shared
+ * memory.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/command/client/client.h"
+#include "wesher/shared/formats/formats.h"
+#include "wesher/command/sign/sign_int.h"
+
+#define HEAD_SIZE offsetof(struct snapshot, entry)
+
+struct snapshot *
+snapshot_new(void)
+{
+	struct snapshot *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		fatalx("out of memory");
+	return r;
+}
+
+void
+snapshot_clear(struct snapshot *r)
+{
+	memset(r, 0, HEAD_SIZE);
+}
+
+bool
+snapshot_add(struct snapshot *r, const struct record *record, bool is_host,
+    bool is_alive)
+{
+	if (r->n == SNAPSHOT_MAX)
+		return false;
+	r->entry[r->n++] = (struct snapshot_entry){*record, is_host, is_alive};
+	return true;
+}
+
+static const char *
+string_at(const json_t *array, size_t i)
+{
+	const char *s = json_string_value(json_array_get(array, i));
+
+	return s == NULL ? "" : s;
+}
+
+static void
+parse_settings(const json_t *doc, struct snapshot *r)
+{
+	const json_t *join_addrs = json_object_get(doc, "doors");
+	struct ipport at;
+	size_t i;
+
+	r->name_is_taken = reply_is_true(doc, "name_taken");
+	r->allow_static = reply_is_true(doc, "allow_static");
+	r->cluster_port = (uint16_t)reply_number(doc, "cluster_port");
+	r->wireguard_port = (uint16_t)reply_number(doc, "wireguard_port");
+	strlcpy(r->overlay, reply_raw(doc, "overlay_net"), sizeof(r->overlay));
+	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
+		if (ipport_parse(string_at(join_addrs, i), &at) == 0)
+			priv_ep_to(&r->join_addrs[i], &at);
+}
+
+void
+snapshot_parse(const json_t *doc, struct snapshot *r)
+{
+	const json_t *records = json_object_get(doc, "records"),
+		     *hosts = json_object_get(doc, "hosts"), *h;
+	struct record record;
+	size_t i;
+
+	snapshot_clear(r);
+	if (base64_take(r->mesh, MESH_ID_LEN, reply_raw(doc, "mesh")) == NULL)
+		memset(r->mesh, 0, MESH_ID_LEN);
+	r->has_id = reply_is_true(doc, "has_id");
+	r->uses_v1 = reply_is_true(doc, "old_format");
+	r->is_informed = reply_is_true(doc, "informed");
+	parse_settings(doc, r);
+	for (i = 0; i < json_array_size(records); i++)
+		if (record_parse(string_at(records, i), &record))
+			(void)snapshot_add(r, &record, false, false);
+	for (i = 0; i < json_array_size(hosts); i++) {
+		h = json_array_get(hosts, i);
+		if (record_parse(reply_raw(h, "claim"), &record))
+			(void)snapshot_add(
+			    r, &record, true, reply_is_true(h, "alive"));
+	}
+}
+
+/* The worker may still be writing, so each byte is read only once. */
+void
+snapshot_copy(struct snapshot *to, const struct snapshot *from)
+{
+	uint8_t b[RECORD_BYTES_MAX];
+	struct snapshot_entry e;
+	uint32_t i, n;
+
+	memcpy(to, from, HEAD_SIZE);
+	to->overlay[sizeof(to->overlay) - 1] = '\0';
+	n = to->n < SNAPSHOT_MAX ? to->n : SNAPSHOT_MAX;
+	for (to->n = i = 0; i < n; i++) {
+		e = from->entry[i];
+		if (record_get(b, record_put(&e.record, b), &e.record) != 0)
+			(void)snapshot_add(
+			    to, &e.record, e.is_host, e.is_alive);
+	}
+}

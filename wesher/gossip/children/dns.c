@@ -1,0 +1,124 @@
+/* The gossip process's side of the DNS forwarder. */
+#include <sys/mman.h>
+
+#include <unistd.h>
+
+#include "wesher/gossip/children/children.h"
+#include "wesher/shared/lib/lib.h"
+
+static struct dns_shared shared;
+static int monitor = -1;
+static uint32_t nadded;
+
+static void *
+map_shared(size_t size)
+{
+	void *p = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	return p == MAP_FAILED ? NULL : p;
+}
+
+int
+dns_fork(const struct dns_config *c)
+{
+	struct sockaddr_in6 bound = {0};
+	socklen_t len = sizeof(bound);
+	pid_t pid = -1;
+
+	shared.conf = *c;
+	if (getsockname(c->udp, (struct sockaddr *)&bound, &len) == 0 &&
+	    (shared.view = map_shared(sizeof(*shared.view))) != NULL &&
+	    (shared.tests_done = map_shared(sizeof(atomic_uint))) != NULL &&
+	    (shared.faults = map_shared(sizeof(*shared.faults))) != NULL)
+		pid = subprocess_fork_with(
+		    "dns monitor", (int[]){c->udp, c->tcp}, 2, &monitor);
+	shared.conf.port = ntohs(bound.sin6_port);
+	if (pid == 0) {
+		shared.conf.udp = SUBPROCESS_EXTRA_FD;
+		shared.conf.tcp = SUBPROCESS_EXTRA_FD + 1;
+		dns_monitor_main(&shared);
+	}
+	close(c->udp);
+	close(c->tcp);
+	return pid == -1 ? -1 : 0;
+}
+
+void
+dns_stop(void)
+{
+	char byte = 0;
+
+	if (monitor == -1)
+		return;
+	if (send(monitor, &byte, 1, MSG_NOSIGNAL) == 1)
+		(void)recv(monitor, &byte, 1, 0);
+	close(monitor);
+	monitor = -1;
+}
+
+void
+dns_add_host(const char *name, const struct ipaddr *addr)
+{
+	struct dns_host h = {.addr = *addr}, *at;
+
+	if (nadded == DNS_HOSTS_MAX)
+		return;
+	strlcpy(h.name, name, sizeof(h.name));
+	at = &shared.view->hosts.v[nadded++];
+	if (memcmp(at, &h, sizeof(h)) != 0) {
+		shared.view->generation |= 1;
+		*at = h;
+	}
+}
+
+void
+dns_commit(enum dns_exit exit_node)
+{
+	struct dns_view *v = shared.view;
+
+	if (v->hosts.n != nadded)
+		v->generation |= 1;
+	v->hosts.n = nadded;
+	v->generation += v->generation % 2;
+	v->exit_node = exit_node;
+	nadded = 0;
+}
+
+void
+dns_test_nameserver(void)
+{
+	if (monitor == -1)
+		return;
+	shared.view->tests_wanted++;
+	(void)dns_signal(&shared.conf, shared.conf.addrlen, DNS_SIGNAL_WAKE);
+}
+
+bool
+dns_is_testing(void)
+{
+	return monitor != -1 && *shared.tests_done != shared.view->tests_wanted;
+}
+
+/* One test could coincide with a query that is on its way through the firewall. */
+static bool
+is_firewalled(void)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		if (dns_signal(&shared.conf, shared.conf.addrlen,
+			DNS_SIGNAL_FIREWALL_TEST))
+			return false;
+	return true;
+}
+
+unsigned
+dns_faults(void)
+{
+	char byte;
+
+	if (monitor == -1 || recv(monitor, &byte, 1, MSG_DONTWAIT) == 0)
+		return DNS_NOT_RUNNING;
+	return *shared.faults | (is_firewalled() ? DNS_FIREWALLED : 0);
+}

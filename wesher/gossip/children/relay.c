@@ -1,0 +1,79 @@
+/* The gossip process's side of the relay. */
+#include <errno.h>
+#include <string.h>
+
+#include "wesher/gossip/children/children.h"
+#include "wesher/shared/lib/lib.h"
+
+static relay_fn *report_to;
+static void on_report(void);
+static struct subprocess relay = {
+    .name = "relay", .sock = -1, .receive = on_report};
+
+static void
+on_report(void)
+{
+	static struct relay_counters c;
+	const size_t head = offsetof(struct relay_counters, pair);
+	ssize_t n = seqpacket_recv(relay.sock, &c, sizeof(c));
+
+	if (n == -1 && errno == EAGAIN)
+		return;
+	if (n >= (ssize_t)head && c.npairs <= RELAY_PORTS_MAX &&
+	    (size_t)n == head + c.npairs * sizeof(c.pair[0])) {
+		report_to(&c);
+		return;
+	}
+	subprocess_lost(&relay);
+	report_to(NULL);
+}
+
+int
+relay_start(struct event_base *base, int sock, relay_fn *fn)
+{
+	report_to = fn;
+	return subprocess_watch(&relay, base, sock);
+}
+
+void
+relay_stop(void)
+{
+	subprocess_close(&relay);
+}
+
+int
+relay_send_request(const struct relay_request *req)
+{
+	struct relay_request copy;
+
+	/* The padding of req may hold stack bytes, which the relay must not see. */
+	memset(&copy, 0, sizeof(copy));
+	copy.port = req->port;
+	copy.verb = req->verb;
+	copy.side[0] = req->side[0];
+	copy.side[1] = req->side[1];
+	copy.pause_ms = req->pause_ms;
+	memcpy(copy.punch, req->punch, sizeof(copy.punch));
+	return seqpacket_send(relay.sock, &copy, sizeof(copy));
+}
+
+int
+relay_fork(const struct relay_config *c, char *why, size_t whylen)
+{
+	char answer[RELAY_ERROR_LEN] = "it has ended";
+	int sock;
+	const pid_t pid = subprocess_fork("relay", -1, &sock);
+
+	if (pid == 0)
+		relay_main(c);
+	if (pid == -1) {
+		strlcpy(why, strerror(errno), whylen);
+		return -1;
+	}
+	(void)recv(sock, answer, sizeof(answer), 0);
+	if (answer[0] == '\0')
+		return sock;
+	strlcpy(why, answer, whylen);
+	close(sock);
+	return -1;
+}

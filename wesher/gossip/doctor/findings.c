@@ -1,0 +1,152 @@
+/*
+ * Keeps the verdicts of probe runs in the list of problems, in the gossip process, until a
+ * different verdict, a sign of recovery, or their expiry.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/gossip/doctor/doctor.h"
+
+struct finding {
+	LIST_ENTRY(finding) entry;
+	char name[NAME_MAX_LEN + 1];
+	struct tunnel_verdict verdict;
+	int64_t found_at;
+	bool is_excused; /* see findings_excuse() */
+	/* The tunnel at that time. */
+	int64_t handshake;
+	bool was_connected;
+};
+
+static struct finding *
+find(const struct findings *all, const struct member *mb)
+{
+	struct finding *f;
+
+	LIST_FOREACH (f, all, entry)
+		if (strcmp(f->name, mb->name) == 0)
+			break;
+	return f;
+}
+
+static void
+remove_finding(struct finding *f)
+{
+	LIST_REMOVE(f, entry);
+	free(f);
+}
+
+/* A run on a busy host may gather too little evidence, which is no sign of recovery. */
+static bool
+is_inconclusive(const struct finding *f, const struct member *mb,
+    const struct tunnel_verdict *v)
+{
+	if (v->has_code || mb->state != MEMBER_ALIVE)
+		return false;
+	return v->health == TUNNEL_SILENT || v->health == TUNNEL_ABSENT ||
+	       (f->verdict.code == PROBLEM_MTU && v->lacks_full_size);
+}
+
+void
+findings_set(struct findings *all, const struct self *self,
+    const struct member *mb, const struct tunnel_verdict *v)
+{
+	struct finding *f = find(all, mb);
+	const bool is_excused = f != NULL && f->is_excused && v->ping_decides &&
+				v->blames_self == f->verdict.blames_self;
+	struct peer_view view;
+
+	if (f != NULL && is_inconclusive(f, mb, v))
+		return;
+	if (f != NULL)
+		remove_finding(f);
+	/* The review of the membership knows better why this host is refused. */
+	if (!v->has_code || v->code == PROBLEM_NOT_ADMITTED ||
+	    (f = malloc(sizeof(*f))) == NULL)
+		return;
+	peers_view(self->peers, mb, &view);
+	*f = (struct finding){.verdict = *v,
+	    .is_excused = is_excused,
+	    .found_at = self->now,
+	    .handshake = view.handshake,
+	    .was_connected = peers_connected(mb)};
+	strlcpy(f->name, mb->name, sizeof(f->name));
+	LIST_INSERT_HEAD(all, f, entry);
+}
+
+bool
+findings_have(const struct findings *all, const struct member *mb)
+{
+	const struct finding *f = find(all, mb);
+
+	return f != NULL && !f->is_excused;
+}
+
+static const char *
+subject_of(const struct self *self, const struct finding *f)
+{
+	return f->verdict.blames_self ? self->name : f->name;
+}
+
+void
+findings_excuse(struct findings *all, const struct self *self, const char *host)
+{
+	struct finding *f;
+
+	LIST_FOREACH (f, all, entry)
+		if (host == NULL || strcmp(host, subject_of(self, f)) == 0)
+			f->is_excused = host != NULL && f->verdict.ping_decides;
+}
+
+static bool
+is_outdated(const struct self *self, const struct finding *f)
+{
+	const struct member *mb = member_find(
+	    swim_members(self->swim), f->name, strlen(f->name));
+	const enum problem_code code = f->verdict.code;
+	struct peer_view view;
+
+	if (mb == NULL || self->now - f->found_at >= FINDING_LIFETIME ||
+	    mb->state == MEMBER_LEFT ||
+	    (mb->state == MEMBER_DEAD && !peers_tunnel(mb).is_set))
+		return true;
+	/* Handshakes succeed in spite of these faults. */
+	if (code == PROBLEM_HOST_FIREWALL || code == PROBLEM_MTU ||
+	    code == PROBLEM_ROUTE_CONFLICT)
+		return false;
+	peers_view(self->peers, mb, &view);
+	return peers_connected(mb) &&
+	       (!f->was_connected || view.handshake > f->handshake);
+}
+
+void
+findings_report(
+    struct findings *all, const struct self *self, struct problems *list)
+{
+	struct finding *f, *next;
+
+	for (f = LIST_FIRST(all); f != NULL; f = next) {
+		next = LIST_NEXT(f, entry);
+		if (is_outdated(self, f))
+			remove_finding(f);
+		else if (f->is_excused)
+			problem_note(list, f->verdict.code, subject_of(self, f),
+			    "its firewall lets ping pass the tunnel, but not "
+			    "wesher's probes");
+		else
+			problem_report(list, f->verdict.code,
+			    subject_of(self, f), "%s", f->verdict.cause);
+	}
+}
+
+void
+findings_free(struct findings *all)
+{
+	struct finding *f, *next;
+
+	for (f = LIST_FIRST(all); f != NULL; f = next) {
+		next = LIST_NEXT(f, entry);
+		free(f);
+	}
+	LIST_INIT(all);
+}

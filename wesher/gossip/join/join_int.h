@@ -1,0 +1,167 @@
+#ifndef WESHER_GOSSIP_JOIN_JOIN_INT_H
+#define WESHER_GOSSIP_JOIN_JOIN_INT_H
+
+#include "wesher/gossip/join/join.h"
+
+/* attempt.c */
+
+void join_attempts_free(struct join_attempts *p);
+/* Start a join, with NAT detection and a probe first if they are needed.
+ * Returns its id, or 0 when out of memory. */
+uint32_t
+join_attempt_start(struct join *join, int64_t now, const struct ipport *to);
+/* A probe or join has ended. Sets *id to what join_attempt_start() returned.
+ * Returns true if it was a probe, and the join is still to come. */
+bool join_attempt_done(
+    struct join *join, const struct swim_join_result *res, uint32_t *id);
+
+/* clone.c */
+
+void clone_check_start(struct join *join, int64_t now);
+void clone_check_tick(struct join *join, int64_t now);
+
+/* failed_members.c */
+
+/*
+ * The time between two tries of a member that failed `age` us ago: 5 seconds
+ * at first, 45 from the first minute to the sixth hour, then up to 5 minutes.
+ */
+int64_t failed_backoff(int64_t age);
+
+/*
+ * In each slot of the wall clock the online member with the lowest weight tries
+ * the target. All members other than Go wesher compute the same weights.
+ */
+uint64_t failed_weight(const char *target, uint64_t slot, const char *member);
+
+/* self is this host's name, which is copied. forget_after is in microseconds;
+ * with 0 the list keeps no member. Returns NULL when out of memory. */
+struct failed_members *
+failed_new(struct join *join, const char *self, int64_t forget_after);
+void failed_free(struct failed_members *f);
+
+/*
+ * Add a copy of a member without its metadata. A full list drops a member at
+ * the same IP address, so that a host with many names displaces only its own.
+ * Without such a member it drops the oldest. Returns false if the failure is
+ * too old, the name is this host's, or memory is short.
+ */
+bool failed_add(struct failed_members *f, int64_t now, int64_t wall,
+    const struct state_node *n);
+/* Remove a member that is alive again or has left. Returns false if it is not
+ * in the list. */
+bool failed_drop(struct failed_members *f, const char *name);
+/* Count the members that are tried, which excludes the unverified ones. */
+size_t failed_count_targets(const struct failed_members *f);
+
+void failed_tick(struct failed_members *f, int64_t now, int64_t wall);
+int64_t failed_deadline(const struct failed_members *f);
+/* A join has ended; is_self is true if it reached this host. Returns false if
+ * the list did not start that join. */
+bool failed_tried(struct failed_members *f, uint32_t id, bool is_self);
+/* This host's network has changed: try all members soon. */
+void failed_hurry(struct failed_members *f, int64_t now);
+/*
+ * Immediately try the last few failed members that are publicly reachable, at
+ * each address where no join is in progress. One address may hang while the
+ * next refuses at once.
+ */
+void failed_retry_now(struct failed_members *f, int64_t now);
+/* Do not wait for the joins that are under way. */
+void failed_abandon(struct failed_members *f);
+
+/* key_conflict.c */
+
+/* The members have changed: look for one with this host's WireGuard key. */
+void key_conflict_members_changed(struct join *join, int64_t now);
+
+/* missed_leaves.c */
+
+void missed_leaves_member_event(struct join *join, const struct swim_event *ev);
+void missed_leaves_tick(struct join *join, int64_t now);
+
+/* reconnect.c */
+
+/* Move the members that failed in earlier runs from the state to the list of
+ * failed members. */
+void reconnect_start(struct join *join, int64_t now);
+/* Add the saved members to the seeds; returns how many. */
+size_t reconnect_seed_saved(struct join *join, int64_t now);
+
+/* Call it before peers/ learns of the event. Returns true if a member that had
+ * failed is back. */
+bool reconnect_member_event(struct join *join, const struct swim_event *ev);
+void reconnect_members_changed(struct join *join, int64_t now);
+
+/* Start a join to a failed member. Returns its id, or 0 when out of memory. */
+uint32_t reconnect_try(struct join *join, const struct ipport *to);
+/* Returns why this address is not worth a try, or NULL to try it. */
+const char *reconnect_why_skip(struct join *join, const struct ipport *to);
+/* Does another online member have a failed_weight() below `than`? */
+bool reconnect_has_lower_weight(
+    struct join *join, const char *target, uint64_t slot, uint64_t than);
+
+void reconnect_tick(struct join *join, int64_t now);
+int64_t reconnect_deadline(const struct join *join);
+
+/* rejoin.c */
+
+/* Schedule a join without back-off, since a change of address delayed the
+ * last. */
+void rejoin_schedule(struct join *join, int64_t at);
+void rejoin_tick(struct join *join, int64_t now);
+
+/* seeds.c */
+
+struct seeds_ops {
+	/* Resolve a name; answer later with seeds_resolved(target). */
+	void (*resolve)(void *arg, unsigned target, const char *name);
+	/* Start a join. Returns its id, or 0 when out of memory. */
+	uint32_t (*attempt)(void *arg, const struct ipport *to);
+	/* Is an online member at this address? */
+	bool (*known)(void *arg, const struct ipport *to);
+	/* The number of online members, this host included. */
+	unsigned (*online)(void *arg);
+	uint32_t (*random)(void *arg);
+};
+
+struct seeds *seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port);
+/* Keep the back-off short for some minutes, until a join succeeds. */
+void seeds_be_eager(struct seeds *s, int64_t now);
+void seeds_free(struct seeds *s);
+
+void seeds_tick(struct seeds *s, int64_t now);
+int64_t seeds_deadline(const struct seeds *s);
+
+enum join_outcome {
+	JOIN_REACHED, /* another member answered */
+	JOIN_SELF, /* the target is this host */
+	JOIN_FAILED
+};
+/* Report how the join with this id has ended. */
+void seeds_tried(struct seeds *s, int64_t now, uint32_t id,
+    enum join_outcome how, const char *why);
+/* The attempt with this id only fetched the cluster key: try its target again. */
+void seeds_try_again(struct seeds *s, int64_t now, uint32_t id);
+
+/* alone: no online member is left that this host can join. */
+void seeds_members_changed(struct seeds *s, int64_t now, bool alone);
+/* Count the hosts of --join, without this host. */
+unsigned seeds_count_join_hosts(const struct seeds *s);
+/* Count the members of the last run that are still tried. */
+unsigned seeds_count_saved(const struct seeds *s);
+/* Has a join through any target succeeded? */
+bool seeds_any_reached(const struct seeds *s);
+/* Count the targets that are not reached yet. */
+unsigned seeds_pending(const struct seeds *s);
+
+/* This host's network has changed: try all pending targets at once. */
+void seeds_hurry(struct seeds *s, int64_t now);
+
+/* Call fn for each host of --join that fails, with the reason. */
+void seeds_each_failure(const struct seeds *s, int64_t now,
+    void (*fn)(void *arg, const char *host, uint16_t port, bool is_resolved,
+	const char *why),
+    void *arg);
+
+#endif

@@ -1,0 +1,485 @@
+/*
+ * Finding lost members again, in the gossip process. Members that failed are
+ * tried with a join like any other (failed_members.c); the names of --join are
+ * tried whenever no member is at their addresses (seeds.c). Both lists come
+ * from what this host saw itself and from its state file, never from what
+ * members say about others.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/gossip/join/join_int.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/peers/peers.h"
+
+/* At most this many saved members are tried. */
+#define SAVED_SEEDS_MAX 1024
+/* The first warning waits, because the whole mesh may be starting. */
+#define ALONE_START_DELAY (60 * US_PER_S)
+/* Later warnings wait too, because this host may be alone for only a moment. */
+#define ALONE_WARN_DELAY    (5 * US_PER_S)
+#define ALONE_WARN_INTERVAL (3600 * US_PER_S)
+/* Saved members count as failed this long after the first online member
+ * appeared. */
+#define SAVED_RETURN_TIMEOUT (60 * US_PER_S)
+/* No member can connect to a host behind NAT, so that host retries often for as
+ * long as a reboot takes. */
+#define FAST_RETRY_DURATION	       (600 * US_PER_S)
+#define FAST_RETRY_INTERVAL	       (1 * US_PER_S)
+#define FAST_RETRY_INTERVAL_PER_MEMBER (50 * US_PER_MS)
+
+uint32_t
+reconnect_try(struct join *join, const struct ipport *to)
+{
+	return swim_join(join->self->swim, join->self->now, to, 0);
+}
+
+const char *
+reconnect_why_skip(struct join *join, const struct ipport *to)
+{
+	if (reconnect_is_member_at(join, to))
+		return "another member is there";
+	if (!self_reaches(join->self, &to->ip))
+		return "this host has no address of that family";
+	if (!self_connects(join->self, to))
+		return "the sandbox allows no connection to that port";
+	return NULL;
+}
+
+/* Is this host behind NAT, and without a tunnel to a publicly reachable member? */
+static bool
+is_cut_off(const struct join *join)
+{
+	const struct member_table *t = swim_members(join->self->swim);
+	const struct member *mb;
+	unsigned i;
+
+	for (i = 0; join->self->tunnel_only && i < t->n; i++) {
+		mb = t->list[i];
+		if (!mb->is_self && !mb->tunnel_only && mb->supports_nat &&
+		    mb->state <= MEMBER_SUSPECT && peers_connected(mb))
+			return false;
+	}
+	return join->self->tunnel_only;
+}
+
+/*
+ * Skip members that this host never heard from: they may be invented, and would
+ * try no target. One of the first few members usually has a lower weight, so
+ * the loop ends early.
+ */
+bool
+reconnect_has_lower_weight(
+    struct join *join, const char *target, uint64_t slot, uint64_t than)
+{
+	const struct member_table *t = swim_members(join->self->swim);
+	const struct member *mb;
+	unsigned i;
+
+	if (is_cut_off(join))
+		return false;
+	for (i = 0; i < t->n; i++) {
+		mb = t->list[i];
+		if (!mb->is_self && mb->has_ext &&
+		    mb->state <= MEMBER_SUSPECT &&
+		    (mb->answered || mb->heard) &&
+		    failed_weight(target, slot, mb->name) < than)
+			return true;
+	}
+	return false;
+}
+
+bool
+reconnect_is_member_at(const struct join *join, const struct ipport *to)
+{
+	const struct member *mb = member_find_addr(
+	    swim_members(join->self->swim), to);
+
+	return mb != NULL && !mb->is_self && mb->state == MEMBER_ALIVE;
+}
+
+bool
+reconnect_is_behind_nat_at(const struct join *join, const struct ipport *to)
+{
+	const struct state_node *n = join->state->nodes;
+	size_t i;
+
+	if (!ipnet_contains(&join->conf->overlay, &to->ip))
+		return false;
+	for (i = 0; i < join->state->nnodes; i++)
+		if (ipaddr_eq(&n[i].overlay, &to->ip))
+			return true;
+	return peers_with_addr(join->self->peers, &to->ip) != NULL;
+}
+
+struct ipport
+reconnect_addr(const struct join *join, const struct state_node *n)
+{
+	struct ipport at = n->addr;
+
+	if (at.port == 0)
+		at.port = join->conf->cluster_port;
+	return at;
+}
+
+/* Returns 0, or -1 when out of memory. */
+static int
+add_seeds(struct join *join, const struct state_node *n, int64_t now)
+{
+	const struct ipport at = reconnect_addr(join, n);
+	unsigned i;
+
+	if (seeds_add_addr(join->seeds, &at, now) == -1)
+		return -1;
+	for (i = 0; i < STATE_EXTRA_ADDRS_MAX; i++)
+		if (n->also[i].ip.len != 0)
+			(void)seeds_add_addr(join->seeds, &n->also[i], now);
+	return 0;
+}
+
+static void
+drop_seeds(struct join *join, const struct state_node *n)
+{
+	const struct ipport at = reconnect_addr(join, n);
+	unsigned i;
+
+	seeds_drop(join->seeds, &at);
+	for (i = 0; i < STATE_EXTRA_ADDRS_MAX; i++)
+		if (n->also[i].ip.len != 0)
+			seeds_drop(join->seeds, &n->also[i]);
+}
+
+size_t
+reconnect_seed_saved(struct join *join, int64_t now)
+{
+	const struct state_node *node = join->state->nodes;
+	size_t i, n = 0;
+
+	for (i = 0; i < join->state->nnodes && n < SAVED_SEEDS_MAX; i++, node++)
+		if (strcmp(node->name, join->self->name) != 0 &&
+		    add_seeds(join, node, now) == 0)
+			n++;
+	return n;
+}
+
+static void
+add_failed(struct join *join, const struct state_node *saved, int64_t failed)
+{
+	struct state_node n = *saved;
+
+	n.addr = reconnect_addr(join, saved);
+	n.failed = failed;
+	(void)failed_add(
+	    join->failed, join->self->now, self_wall(join->self), &n);
+}
+
+void
+reconnect_start(struct join *join, int64_t now)
+{
+	struct state *state = join->state;
+	struct state_node *n = state->nodes;
+	size_t i, kept = 0;
+
+	join->failed = failed_new(
+	    join, join->self->name, join->conf->forget_after * US_PER_S);
+	if (join->failed == NULL)
+		fatalx("cannot start the mesh: out of memory");
+	for (i = 0; i < state->nnodes; i++, n++) {
+		if (n->failed == 0) {
+			state->nodes[kept++] = *n;
+			continue;
+		}
+		add_failed(join, n, n->failed);
+		free(n->name);
+		free(n->meta);
+	}
+	state->nnodes = kept;
+	join->reconnect.warn_alone_at = now + ALONE_START_DELAY;
+}
+
+bool
+reconnect_all_back(struct join *join)
+{
+	size_t *i = &join->reconnect.nback;
+	const char *name;
+
+	for (; *i < join->state->nnodes; ++*i) {
+		name = join->state->nodes[*i].name;
+		if (strcmp(name, join->self->name) != 0 &&
+		    member_find(swim_members(join->self->swim), name,
+			strlen(name)) == NULL)
+			return false;
+	}
+	return true;
+}
+
+void
+reconnect_fail_missing(struct join *join)
+{
+	struct state *state = join->state;
+	int64_t failed = state->saved != 0 ? state->saved
+					   : self_wall(join->self);
+	const struct state_node *n = state->nodes, *known;
+	const struct member *mb;
+	size_t i;
+
+	join->reconnect.missing_failed = true;
+	join->reconnect.fail_missing_at = NEVER;
+	for (i = 0; i < state->nnodes; i++, n++) {
+		mb = member_find(
+		    swim_members(join->self->swim), n->name, strlen(n->name));
+		known = failed_find(join->failed, n->name);
+		if (n->answered && (mb == NULL || mb->state == MEMBER_DEAD) &&
+		    (known == NULL || known->is_unverified))
+			add_failed(join, n, failed);
+	}
+}
+
+const struct state_node *
+reconnect_next_absent(const struct join *join, size_t *i, int64_t *since)
+{
+	const struct state_node *n;
+
+	while (join->failed != NULL && *i < failed_count(join->failed)) {
+		n = failed_at(join->failed, (*i)++, since);
+		if (!n->has_left && member_find(swim_members(join->self->swim),
+					n->name, strlen(n->name)) == NULL)
+			return n;
+	}
+	return NULL;
+}
+
+unsigned
+reconnect_count_absent(const struct join *join)
+{
+	unsigned n = 0;
+	int64_t since;
+	size_t i = 0;
+
+	while (reconnect_next_absent(join, &i, &since) != NULL)
+		n++;
+	return n;
+}
+
+static bool
+drop_failed(struct join *join, const char *name)
+{
+	const struct state_node *n = failed_find(join->failed, name);
+
+	if (n == NULL)
+		return false;
+	if (!n->is_unverified)
+		drop_seeds(join, n);
+	return failed_drop(join->failed, name);
+}
+
+/* Remove a member from the list of the last run. */
+static bool
+drop_saved(struct join *join, const char *name)
+{
+	struct state *state = join->state;
+	struct state_node *n = state_find_node(state, name);
+	size_t i;
+
+	if (n == NULL)
+		return false;
+	i = (size_t)(n - state->nodes);
+	drop_seeds(join, n);
+	free(n->name);
+	free(n->meta);
+	memmove(n, n + 1, (--state->nnodes - i) * sizeof(*n));
+	join->reconnect.nback -= i < join->reconnect.nback;
+	return true;
+}
+
+bool
+reconnect_forget(struct join *join, const char *name)
+{
+	bool failed = drop_failed(join, name);
+
+	return drop_saved(join, name) || failed;
+}
+
+/* A member that has left must not count as missing, nor get a saved tunnel. */
+static void
+member_left(struct join *join, const char *name)
+{
+	struct state_node *n = state_find_node(join->state, name);
+
+	if (n != NULL) {
+		n->answered = false;
+		n->since = 0;
+	}
+}
+
+/*
+ * A member may claim any address, so try it only if it answered from there.
+ * The exception is a home server behind a port forwarding, which answers
+ * outsiders only at its NAT router's address.
+ */
+static void
+member_failed(struct join *join, const struct member *mb)
+{
+	struct state_node n;
+	struct peer_view v;
+
+	tunnel_to_node(join->self, mb, &v, &n);
+	n.is_unverified = !mb->answered &&
+			  !(peers_joined_addr(mb).ip.len != 0 &&
+			      ipaddr_is_private(&mb->at.ip));
+	/* It may be invented, so it owns no overlay address after a restart. */
+	if (n.is_unverified)
+		n.since = 0;
+	n.has_left = mb->state == MEMBER_LEFT;
+	n.failed = self_wall(join->self);
+	(void)failed_add(join->failed, join->self->now, n.failed, &n);
+}
+
+/* Returns true if the member was being tried. */
+static bool
+end_failure(struct join *join, const char *name)
+{
+	const struct state_node *n = failed_find(join->failed, name);
+	const bool was_tried = n != NULL && !n->is_unverified;
+
+	return n != NULL && failed_drop(join->failed, name) && was_tried;
+}
+
+bool
+reconnect_member_event(struct join *join, const struct swim_event *ev)
+{
+	const bool gone = ev->type == SWIM_EV_LEFT ||
+			  ev->type == SWIM_EV_FAILED;
+	/* That member cannot join this host behind NAT when it returns, so
+	 * retry it even after a leave. */
+	const bool was_last = gone && !ev->m->tunnel_only && ev->m->answered &&
+			      is_cut_off(join);
+	struct reconnect *r = &join->reconnect;
+
+	if (was_last)
+		r->cut_off_at = r->fast_retry_at = join->self->now;
+	else if (ev->type == SWIM_EV_JOIN && !ev->m->tunnel_only)
+		r->cut_off_at = r->fast_retry_at = NEVER;
+	if (ev->type == SWIM_EV_LEFT)
+		member_left(join, ev->m->name);
+	if (ev->type == SWIM_EV_FAILED || was_last)
+		member_failed(join, ev->m);
+	else if (ev->type == SWIM_EV_JOIN || ev->type == SWIM_EV_LEFT)
+		return end_failure(join, ev->m->name) &&
+		       ev->type == SWIM_EV_JOIN;
+	return false;
+}
+
+static bool
+knows_only_nat_members(const struct join *join)
+{
+	const struct member_table *t = swim_members(join->self->swim);
+	unsigned i;
+
+	for (i = 0; i < t->n; i++)
+		if (!t->list[i]->tunnel_only &&
+		    t->list[i]->state <= MEMBER_SUSPECT)
+			return false;
+	return true;
+}
+
+void
+reconnect_members_changed(struct join *join, int64_t now)
+{
+	struct reconnect *r = &join->reconnect;
+	const unsigned alive = swim_online(join->self->swim);
+
+	seeds_members_changed(
+	    join->seeds, now, alive < 2 || knows_only_nat_members(join));
+	if (alive > 1) {
+		if (!r->missing_failed && r->fail_missing_at == NEVER)
+			r->fail_missing_at = now + SAVED_RETURN_TIMEOUT;
+		if (r->alone)
+			log_warnx("no longer alone: %u members are alive"
+				  "\tevent=not-alone alive=%u",
+			    alive, alive);
+		r->warn_alone_at = NEVER;
+		r->alone = false;
+	} else if (r->warn_alone_at == NEVER) {
+		r->warn_alone_at = r->alone_logged_at + ALONE_WARN_INTERVAL;
+		if (r->warn_alone_at < now + ALONE_WARN_DELAY)
+			r->warn_alone_at = now + ALONE_WARN_DELAY;
+	}
+}
+
+void
+reconnect_all(struct join *join, int64_t now)
+{
+	const unsigned alive = swim_online(join->self->swim);
+
+	seeds_restart(join->seeds, now, alive < 2);
+	failed_hurry(join->failed, now);
+	if (alive < 2)
+		(void)reconnect_seed_saved(join, now);
+}
+
+void
+reconnect_moved(struct join *join, int64_t now)
+{
+	if (join->failed == NULL || !is_cut_off(join))
+		return;
+	failed_abandon(join->failed);
+	join->reconnect.cut_off_at = join->reconnect.fast_retry_at = now;
+}
+
+static void
+log_alone(struct join *join, int64_t now)
+{
+	size_t n = failed_count_targets(join->failed) +
+		   seeds_count_saved(join->seeds);
+	unsigned names = seeds_count_join_hosts(join->seeds);
+
+	join->reconnect.warn_alone_at = now + ALONE_WARN_INTERVAL;
+	if (n == 0 && names == 0)
+		return;
+	log_warnx("no other member is alive; retrying %zu known members and "
+		  "%u --join hosts\tevent=alone",
+	    n, names);
+	join->reconnect.alone = true;
+	join->reconnect.alone_logged_at = now;
+}
+
+static void
+fast_retry(struct join *join, int64_t now)
+{
+	struct reconnect *r = &join->reconnect;
+
+	failed_retry_now(join->failed, now);
+	r->fast_retry_at = now + FAST_RETRY_INTERVAL +
+			   swim_online(join->self->swim) *
+			       FAST_RETRY_INTERVAL_PER_MEMBER;
+	if (r->fast_retry_at - r->cut_off_at > FAST_RETRY_DURATION ||
+	    failed_count_targets(join->failed) == 0)
+		r->cut_off_at = r->fast_retry_at = NEVER;
+}
+
+void
+reconnect_tick(struct join *join, int64_t now)
+{
+	if (now >= join->reconnect.fast_retry_at)
+		fast_retry(join, now);
+	failed_tick(join->failed, now, self_wall(join->self));
+	if (now >= join->reconnect.warn_alone_at)
+		log_alone(join, now);
+	if (now >= join->reconnect.fail_missing_at) {
+		reconnect_fail_missing(join);
+		self_save(join->self, SAVE_NEXT_TICK);
+	}
+}
+
+int64_t
+reconnect_deadline(const struct join *join)
+{
+	int64_t d = failed_deadline(join->failed);
+
+	d = earlier(d, join->reconnect.warn_alone_at);
+	d = earlier(d, join->reconnect.fast_retry_at);
+	return earlier(d, join->reconnect.fail_missing_at);
+}

@@ -1,0 +1,117 @@
+/* What the DNS forwarder must know of the mesh, and what its faults mean for this host. */
+#include <stdio.h>
+
+#include "wesher/gossip/children/children.h"
+#include "wesher/subprocesses/dns/dns.h"
+#include "wesher/gossip/mesh/mesh_int.h"
+
+/* The exit node in use, or NULL. */
+static const struct router *
+exit_node(struct mesh *m)
+{
+	struct route *rt;
+
+	for (rt = choice_first(&m->routes.choice); rt; rt = choice_next(rt))
+		if (rt->net.bits == 0 &&
+		    rt->net.ip.len == m->conf->overlay.ip.len)
+			return rt->is_down ? NULL : rt->router;
+	return NULL;
+}
+
+/* The rules of /etc/hosts apply, so that no member can take over a public name. */
+static void
+add_host(
+    void *arg, const char *name, const struct ipaddr *addr, bool is_announced)
+{
+	const struct mesh *m = arg;
+	const char *error = hostname_error(
+	    name, strlen(name), m->self.name, m->conf->hosts_domains);
+
+	(void)is_announced;
+	dns_add_host(error == NULL ? name : "", addr);
+}
+
+void
+mesh_publish_dns(struct mesh *m)
+{
+	const struct router *r = exit_node(m);
+	char own[NAME_MAX_LEN + 1];
+	const struct device *d;
+
+	if (m->self.swim == NULL)
+		return;
+	/* The full name may be the endpoint of a device, which needs the public address. */
+	strlcpy(own, m->self.name, strcspn(m->self.name, ".") + 1);
+	dns_add_host(check_hostname(own, strlen(own)) ? own : "",
+	    &m->addrs.overlay.addr);
+	peers_each_tunnel(m->self.peers, add_host, m);
+	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
+		if (device_unreachable_reason(d) == NULL)
+			add_host(m, d->id.name, &d->addr, true);
+	dns_commit(r == NULL			? DNS_NO_EXIT
+		   : r->offer.flags & OFFER_DNS ? DNS_EXIT_WITH_SERVICE
+						: DNS_EXIT_WITHOUT_SERVICE);
+	m->has_dns = true;
+}
+
+static void
+report_blocked(struct mesh *m, const char *host, const char *what)
+{
+	problem_report(&m->problems, PROBLEM_DNS_BLOCKED, host,
+	    "%s; try `ufw allow in on %s` or `firewall-cmd --zone=trusted "
+	    "--add-interface=%s`",
+	    what, m->conf->interface, m->conf->interface);
+}
+
+/* via is the exit node in use, or NULL. */
+static void
+report_silent_nameserver(struct mesh *m, const struct router *via)
+{
+	const struct ipaddr *server = &m->conf->ranges.dns;
+	char addr[IPADDR_STRLEN];
+
+	if (server->len == 0)
+		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
+		    m->self.name,
+		    "its nameserver in resolv.conf does not answer");
+	else if (via == NULL)
+		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
+		    ipaddr_str(server, addr),
+		    "this nameserver does not answer");
+	else if (!tunnel_has_problem(
+		     &m->routes, &m->problems, via->member->name))
+		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
+		    ipaddr_str(server, addr),
+		    "this nameserver does not answer, or the exit node %s "
+		    "cannot reach it",
+		    via->member->name);
+}
+
+void
+dns_view_report_problems(struct mesh *m)
+{
+	const struct route_options *o = &m->conf->ranges;
+	const struct router *r = exit_node(m);
+	const unsigned faults = dns_faults();
+
+	if (faults & DNS_NOT_RUNNING)
+		problem_report(&m->problems, PROBLEM_DNS_STOPPED, m->self.name,
+		    "its DNS forwarder is not running");
+	if (faults & DNS_FIREWALLED)
+		report_blocked(
+		    m, m->self.name, "its firewall drops DNS queries");
+	if (o->uses_exit_node && o->dns.len == 0) {
+		if (r != NULL && !(r->offer.flags & OFFER_DNS))
+			problem_report(&m->problems, PROBLEM_DNS_NOT_OFFERED,
+			    r->member->name,
+			    "this exit node has no DNS forwarder, so only "
+			    "public nameservers answer");
+		else if (r != NULL && (faults & DNS_SERVICE_SILENT))
+			report_blocked(
+			    m, r->member->name, "it answers no DNS queries");
+	} else if (faults & DNS_LOOP)
+		problem_report(&m->problems, PROBLEM_DNS_LOOP, m->self.name,
+		    "its nameserver is a member that uses it as exit node");
+	else if (faults & DNS_UPSTREAM_SILENT)
+		report_silent_nameserver(m, r);
+}

@@ -1,0 +1,71 @@
+/*
+ * The problems that only the command `wesher doctor` can see, since the sandbox keeps the
+ * gossip process from looking up routes and names, and from sending ICMP.
+ */
+#include <stdio.h>
+
+#include "wesher/gossip/mesh/mesh_int.h"
+
+/* Returns PROBLEM_KINDS unless the entry is valid. */
+static enum problem_code
+parse_finding(json_t *entry, const char **subject, const char **cause)
+{
+	enum problem_code code;
+	const char *name;
+
+	if (json_unpack(entry, "[sss!]", &name, subject, cause) == -1)
+		return PROBLEM_KINDS;
+	code = problem_code_named(name);
+	return code == PROBLEM_ROUTE_CONFLICT || code == PROBLEM_NAME_LOOKUP ||
+		       code == PROBLEM_MTU || code == PROBLEM_HOST_FIREWALL
+		   ? code
+		   : PROBLEM_KINDS;
+}
+
+bool
+mesh_doctor_found(
+    struct mesh *m, int64_t now, const char *json, char *reply, size_t len)
+{
+	json_t *list = json_loads(json, 0, NULL);
+	bool is_valid = json_is_array(list);
+	const char *subject, *cause;
+	size_t i;
+
+	for (i = 0; is_valid && i < json_array_size(list); i++)
+		is_valid = parse_finding(json_array_get(list, i), &subject,
+			       &cause) != PROBLEM_KINDS;
+	if (!is_valid) {
+		json_decref(list);
+		snprintf(
+		    reply, len, "expected a list of [code, subject, cause]");
+		return false;
+	}
+	findings_excuse(&m->probes.findings, &m->self, NULL);
+	for (i = 0; i < json_array_size(list); i++)
+		if (parse_finding(json_array_get(list, i), &subject, &cause) ==
+		    PROBLEM_HOST_FIREWALL)
+			findings_excuse(&m->probes.findings, &m->self, subject);
+	json_decref(m->findings);
+	m->findings = list;
+	m->findings_expire = now + FINDING_LIFETIME;
+	mesh_review_problems(m, now);
+	snprintf(reply, len, "the findings are listed");
+	return true;
+}
+
+void
+findings_report_problems(struct mesh *m)
+{
+	const char *subject, *cause;
+	enum problem_code code;
+	size_t i;
+
+	if (m->self.now >= m->findings_expire)
+		return;
+	for (i = 0; i < json_array_size(m->findings); i++)
+		if ((code = parse_finding(json_array_get(m->findings, i),
+			 &subject, &cause)) != PROBLEM_KINDS &&
+		    code != PROBLEM_HOST_FIREWALL)
+			problem_report(
+			    &m->problems, code, subject, "%s", cause);
+}

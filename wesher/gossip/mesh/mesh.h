@@ -1,0 +1,192 @@
+#ifndef WESHER_GOSSIP_MESH_MESH_H
+#define WESHER_GOSSIP_MESH_MESH_H
+
+/*
+ * The mesh combines the modules from self/ to routes/ into one state machine,
+ * which gossip/ or the simulator drives. The time is passed in, and output goes
+ * through struct self_ops. The mesh starts once wesher-priv has sent this
+ * host's key and overlay address, and the host has an address to announce.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/values/values.h"
+#include "wesher/gossip/self/self.h"
+#include "wesher/shared/state/state.h"
+
+struct mesh;
+struct peers;
+struct relay_counters;
+struct swim;
+
+/* mesh.c, start.c */
+
+/* Create the mesh. It takes over what st owns, and clears st. conf must outlive
+ * the mesh; its keys are not used. Returns NULL when out of memory. */
+struct mesh *
+mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
+void mesh_free(struct mesh *m);
+
+/* Restore the signed access rules that wesher-priv has loaded. Call this first. */
+void mesh_restore_rules(struct mesh *m, const uint8_t *b, size_t len);
+/* The same for the compiled --rules-file. */
+void mesh_keep_local_rules(struct mesh *m, const uint8_t *b, size_t len);
+/* Before READY: request the unreachable routes for the addresses of earlier runs. */
+void mesh_prepare(struct mesh *m);
+/* One handler for each record that wesher-priv sends. */
+void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
+void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
+void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
+void mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s);
+void mesh_counters(struct mesh *m, int64_t now, const struct priv_counters *c);
+void mesh_dump(struct mesh *m, int64_t now, const struct priv_dump *d);
+void mesh_adopt_route(struct mesh *m, const struct priv_route *r);
+void mesh_leave(struct mesh *m, int64_t now);
+void mesh_stop(struct mesh *m, int64_t now);
+
+/* Is a member, in any state, at this address and the cluster port? */
+bool mesh_has_member_at(const struct mesh *m, const struct ipaddr *ip);
+
+/* Returns the cipher_key_id() of the cluster key for messages to this address, or
+ * 0 for the key in use. */
+uint32_t mesh_key_for(const struct mesh *m, const struct ipport *to);
+
+/* The relay process has sent its counters. c is NULL if it has ended. */
+void
+mesh_relay_report(struct mesh *m, int64_t now, const struct relay_counters *c);
+/*
+ * A TCP fallback connection has closed. conn is 0 if the process that carries
+ * these connections has exited.
+ */
+void mesh_fallback_closed(struct mesh *m, int64_t now, uint32_t conn);
+
+void mesh_tick(struct mesh *m, int64_t now);
+/* The process was suspended for `slept` us, which `now` does not include. */
+void mesh_woke(struct mesh *m, int64_t now, int64_t slept);
+int64_t mesh_deadline(const struct mesh *m);
+
+/* Is everything sent and saved, so that the process can end with status 0? */
+bool mesh_finished(const struct mesh *m);
+
+struct mesh_view {
+	const struct conf *conf;
+	const char *name;
+	struct ipaddr overlay; /* len 0: none yet */
+	struct ipport announced; /* ip.len 0: none yet */
+	uint8_t pubkey[WG_KEY_LEN];
+	struct swim *swim; /* NULL before the start */
+	struct peers *peers;
+};
+void mesh_view(struct mesh *m, struct mesh_view *v);
+/*
+ * May PRIV_STATS be requested yet? wesher-priv terminates this process if the
+ * request comes too early.
+ */
+bool mesh_may_request_stats(const struct mesh *m);
+/* Send PRIV_INSPECT if that is allowed yet. mesh_dump() gets the answer. */
+void mesh_inspect(struct mesh *m, bool wants_drops);
+
+/* `wesher monitor` has started or ended. While it runs, the tunnels are polled
+ * for its events. */
+void mesh_set_monitored(struct mesh *m, int64_t now, bool on);
+
+/* dispatch.c */
+
+/* Input from the network: see struct net_handler. */
+int mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
+    const uint8_t *plain, size_t len);
+int mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
+    uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
+    size_t *replylen);
+void mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
+    const uint8_t *body, size_t len);
+void mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why);
+void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
+    const struct ipaddr *addrs, size_t n, const char *why);
+
+/* commands.c */
+
+/*
+ * The commands of the control socket. Each writes a sentence into reply: what
+ * happens next or, if it returns false, why it failed.
+ *
+ * mesh_forget() removes a member that failed or left. mesh_join_now() joins
+ * the mesh through the host `where`.
+ */
+bool mesh_forget(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
+bool mesh_join_now(
+    struct mesh *m, int64_t now, const char *where, char *reply, size_t len);
+/*
+ * Replace the cluster key. With at_once, also stop accepting the former keys.
+ * Returns the id for the callback command_done, which follows within 8 s. It
+ * returns 0 on an error, and reply then says why.
+ */
+uint32_t
+mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *reply, size_t len);
+/* Store a record, given in base64, for the next mesh_publish(). */
+bool mesh_stage(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Accept "[replace] RECORD" and the staged records, and pass them to the
+ * members. Returns as mesh_rotate(); the answer follows within 9 s. */
+uint32_t mesh_publish(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Save and announce this host's admission with a version 1 signature:
+ * "[replace] IDENTITY TIME SIGNATURE". */
+bool mesh_admitted(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* As mesh_publish(), for a version 1 expulsion: "TIME SIGNATURE NAME". */
+uint32_t mesh_expel(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Returns the hosts that request their admission (gossip/gossip.h), malloc'ed,
+ * or NULL when out of memory. */
+char *mesh_invited(struct mesh *m);
+/*
+ * Send a host that mesh_invited() lists its admission: "TIME SIGNATURE NAME".
+ */
+bool mesh_invite(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Test the ports between this host and `host`, or some members if host is NULL.
+ * Returns as mesh_rotate(). */
+uint32_t mesh_check(
+    struct mesh *m, int64_t now, const char *host, char *reply, size_t len);
+/* Probe the tunnel to that member, or many if name is NULL. Returns as mesh_rotate(). */
+uint32_t mesh_doctor(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
+/* Could this device be added? text is "full NAME" or "split NAME", for a full
+ * or a split tunnel. */
+bool mesh_device_check(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Ask about a packet: "MEMBER tcp|icmp ADDR PORT". Returns as mesh_rotate(). */
+uint32_t mesh_doctor_ask(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Add the device "KEY NAME" to this gateway. Returns as mesh_rotate(). */
+uint32_t mesh_device_add(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+bool mesh_device_remove(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
+/*
+ * mesh_rules_part() stores one chunk, "OFFSET BASE64", of the signed access
+ * rules. mesh_rules_load() loads the stored rules and returns like
+ * mesh_rotate(); command_done follows within 9 s.
+ */
+bool mesh_rules_part(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+uint32_t mesh_rules_load(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
+
+/* review.c */
+
+/* Replace the findings of the command `wesher doctor`, given as JSON. */
+bool mesh_doctor_found(
+    struct mesh *m, int64_t now, const char *json, char *reply, size_t len);
+/* Bring the list of problems up to date. The mesh also does so every few seconds. */
+void mesh_review_problems(struct mesh *m, int64_t now);
+
+/* dns_view.c */
+
+/* Give the DNS forwarder, which must have been started, the hosts and the exit node. */
+void mesh_publish_dns(struct mesh *m);
+
+#endif

@@ -1,0 +1,208 @@
+/*
+ * The review of this host's problems, in the gossip process. A problem means that
+ * something fails which this host was configured to do. A stranger or a single odd member
+ * must not cause one, so most problems count only while no member works.
+ */
+#include <string.h>
+
+#include "wesher/gossip/mesh/mesh_int.h"
+
+/* `wesher invite` signs within a second of the first request. */
+#define INVITATION_GRACE_PERIOD (5 * US_PER_S)
+
+/* What keeps the online members from having a tunnel to this host. */
+struct survey {
+	bool has_partner; /* Nothing keeps at least one of them. */
+	const struct member *refuses; /* It requires an admission. */
+	const struct member *mismatched; /* Its overlay network differs. */
+};
+
+static struct survey
+survey_members(const struct mesh *m, bool is_admitted)
+{
+	const struct member_table *t = swim_members(m->self.swim);
+	struct survey s = {0};
+	struct peer_view v;
+	unsigned i;
+
+	for (i = 0; i < t->n && !s.has_partner; i++) {
+		if (!is_other_online_member(t->list[i]))
+			continue;
+		peers_view(m->self.peers, t->list[i], &v);
+		if (!is_admitted && v.decoded && (v.meta.caps & META_REQUIRES))
+			s.refuses = t->list[i];
+		else if (v.why == PEER_OUTSIDE_OVERLAY ||
+			 v.why == PEER_NOT_DERIVED)
+			s.mismatched = t->list[i];
+		else
+			s.has_partner = true;
+	}
+	return s;
+}
+
+/* Only call this once a member has answered: until then the network is the suspect. */
+static void
+report_admission(struct mesh *m, enum admission_status s)
+{
+	const struct record *own = &m->state.mesh.own;
+	const char *name = m->self.name;
+
+	if (invite_is_pending(&m->trust)) {
+		if (m->self.now - m->self.started >= INVITATION_GRACE_PERIOD)
+			problem_report(&m->problems, PROBLEM_INVITATION_ENDED,
+			    name, "%s",
+			    s == HOST_HAS_V1_SIGNATURE
+				? admission_status_reason(s)
+				: INVITE_UNANSWERED);
+		return;
+	}
+	if (own->sig.kind != RECORD_NONE && strcmp(own->name, name) != 0) {
+		problem_report(&m->problems, PROBLEM_WRONG_NAME, name,
+		    "its admission is for the name %s", own->name);
+		return;
+	}
+	if (s == HOST_TICKET_EXPIRED &&
+	    admit_own_ticket_is_current(&m->trust)) {
+		problem_report(&m->problems, PROBLEM_CLOCK_SKEW,
+		    m->trust.admit.refused_by,
+		    "it says that the ticket has expired, but by this host's "
+		    "clock the ticket is valid; one of the two clocks is "
+		    "wrong");
+		return;
+	}
+	problem_report(&m->problems,
+	    s == HOST_TICKET_ENDED || s == HOST_TICKET_EXPIRED
+		? PROBLEM_INVITATION_ENDED
+	    : s == HOST_NAME_IN_USE ? PROBLEM_NAME_CONFLICT
+				    : PROBLEM_NOT_ADMITTED,
+	    name, "%s", admission_status_reason(s));
+}
+
+static void
+note_unadmitted(struct mesh *m, enum admission_status s)
+{
+	problem_note(&m->problems, NOTE_UNADMITTED, m->self.name, "%s%s",
+	    admit_own_reason(&m->trust, s),
+	    m->trust.mesh->has_id ? ""
+				  : "; on the first host run `wesher invite`");
+}
+
+static void
+note_name_claim(struct mesh *m)
+{
+	const struct name_conflict *c = name_conflict_find(&m->join, NULL);
+	char at[IPPORT_STRLEN];
+
+	if (c != NULL)
+		problem_note(&m->problems, NOTE_NAME_CLAIMED, m->self.name,
+		    "a different host with this name was seen at %s %llds ago",
+		    ipport_str(&c->at, at),
+		    (long long)((m->self.now - c->last_at) / US_PER_S));
+}
+
+static enum join_progress
+review_membership(struct mesh *m)
+{
+	const struct trust *trust = &m->trust;
+	const enum admission_status own = trust->admins.n == 0 &&
+						  !admit_has_admission(trust)
+					      ? HOST_UNSIGNED
+					      : admit_own_status(trust);
+	const struct survey s = survey_members(m, own == HOST_ADMITTED);
+	const bool is_invited = own != HOST_ADMITTED &&
+				invite_is_pending(trust);
+	const bool is_alone = swim_online(m->self.swim) == 1;
+
+	peers_set_admitted(m->self.peers, own == HOST_ADMITTED);
+	if (trust->admins.n > 0 && own != HOST_ADMITTED)
+		note_unadmitted(m, own);
+	if (dormancy_has_given_up(trust)) {
+		problem_report(&m->problems, PROBLEM_GAVE_UP, m->self.name,
+		    "%s", admit_own_reason(trust, own));
+		return JOIN_PROGRESS_JOINING;
+	}
+	if (s.has_partner && !is_invited)
+		return JOIN_PROGRESS_JOINED;
+	if (s.mismatched != NULL)
+		problem_report(&m->problems, PROBLEM_OVERLAY_MISMATCH,
+		    s.mismatched->name,
+		    "its overlay address does not fit this host's overlay "
+		    "network");
+	if (is_alone && join_expects_members(&m->join) && !m->self.is_dormant)
+		join_report_problems(&m->join, &m->problems);
+	if (own != HOST_ADMITTED && (s.refuses != NULL || s.has_partner ||
+					trust->enrolment.was_answered ||
+					(own != HOST_UNSIGNED && !is_invited)))
+		report_admission(m, own);
+	if (is_alone && !join_expects_members(&m->join))
+		return JOIN_PROGRESS_ALONE;
+	return JOIN_PROGRESS_JOINING;
+}
+
+static void
+review_host_name(struct mesh *m)
+{
+	char name[NAME_MAX_LEN + 1] = "";
+
+	if (m->conf->has_own_name || m->self.name[0] == '\0' ||
+	    m->self.ops.host_name == NULL ||
+	    m->self.ops.host_name(name, NAME_MAX_LEN) == -1 ||
+	    strcmp(name, m->self.name) == 0)
+		return;
+	problem_report(&m->problems, PROBLEM_RENAMED, m->self.name,
+	    "the host was renamed to %s, so its next start %s", name,
+	    m->trust.admins.n > 0 ? "loses its admission"
+				  : "changes its overlay address");
+}
+
+static void
+report_ticket_name(void *list, const char *name, const char *where)
+{
+	problem_report(list, PROBLEM_TICKET_NAME, name,
+	    "it has rights in %s, but anybody with a ticket can take the name",
+	    where);
+}
+
+/* At every start, wesher-priv needs a moment to report the addresses. */
+static void
+report_no_network(struct mesh *m)
+{
+	static const char why[] = "it has no address to announce";
+
+	if (m->self.now - m->self.started >= US_PER_S)
+		problem_report(
+		    &m->problems, PROBLEM_NO_NETWORK, m->self.name, "%s", why);
+	else
+		problem_note(
+		    &m->problems, PROBLEM_NO_NETWORK, m->self.name, "%s", why);
+}
+
+void
+mesh_review_problems(struct mesh *m, int64_t now)
+{
+	m->self.now = now;
+	if (m->self.leaving)
+		return;
+	if (m->self.swim != NULL)
+		m->progress = review_membership(m);
+	else if (m->addrs.underlay.announced.len == 0)
+		report_no_network(m);
+	if (m->self.swim != NULL)
+		review_members(m);
+	findings_report(&m->probes.findings, &m->self, &m->problems);
+	if (m->self.swim != NULL)
+		routes_report_problems(&m->routes, &m->problems);
+	if (m->has_dns)
+		dns_view_report_problems(m);
+	review_host(m);
+	note_name_claim(m);
+	review_host_name(m);
+	inspection_report_problems(m);
+	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);
+	if (m->save.failed)
+		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
+		    m->self.name, "it cannot save its state: %s",
+		    strerror(m->save.error));
+	findings_report_problems(m);
+	problems_end_review(&m->problems, self_wall(&m->self));
+}

@@ -1,0 +1,134 @@
+/* The part of the review that concerns this host's filter, processes and /etc/hosts. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "wesher/gossip/children/children.h"
+#include "wesher/gossip/mesh/mesh_int.h"
+#include "wesher/subprocesses/relay/relay.h"
+
+/* A host that has just started needs a moment to fetch the access rules. */
+#define RULES_GRACE_PERIOD (5 * US_PER_S)
+
+const char *
+review_why_default_deny(const struct ruleset *rs, char buf[PROBLEM_CAUSE_SIZE])
+{
+	if (!(rs->filter & PRIV_FILTER_DENIES))
+		return NULL;
+	if (rs->filter_error == EPERM)
+		return "a different program owns wesher's nftables table: find "
+		       "it with `nft list ruleset`, and stop it";
+	if (rs->filter_error == EMSGSIZE)
+		return "the access rules are too large to load: in a "
+		       "container, set net.core.wmem_max=16777216 on its host, "
+		       "and restart wesher";
+	if (rs->filter_error != 0)
+		snprintf(buf, PROBLEM_CAUSE_SIZE,
+		    "the kernel refuses the nftables table: %s; see NFTABLES "
+		    "in wesher(8)",
+		    strerror(rs->filter_error));
+	else if (rs->precaution.awaits_records &&
+		 !ruleset_denies_by_default(rs))
+		return "this host may have missed expulsions or access rules, "
+		       "and waits for a member to send them; use `wesher "
+		       "forget` for members that are gone";
+	else if (!ruleset_knows_rules_exist(rs))
+		return "the mesh may have access rules, which this host has "
+		       "not verified yet; if this lasts, run `wesher rules "
+		       "apply`";
+	else if (rs->own.b == NULL && rs->retired.version != 0)
+		return "a retired key has signed the access rules: run `wesher "
+		       "rules apply`";
+	else if (rs->is_refused)
+		return "the kernel refuses the signed access rules: see "
+		       "NFTABLES in wesher(8)";
+	else
+		snprintf(buf, PROBLEM_CAUSE_SIZE,
+		    "this host has no intact copy of the signed access rules, "
+		    "version %u or later, and waits for a member to send one",
+		    ruleset_required_version(rs));
+	return buf;
+}
+
+static void
+review_filter(struct mesh *m)
+{
+	const struct ruleset *rs = &m->ruleset;
+	char buf[PROBLEM_CAUSE_SIZE];
+	const char *why = review_why_default_deny(rs, buf);
+
+	if (why == NULL)
+		return;
+	problem_note(&m->problems, NOTE_DEFAULT_DENY, m->self.name, "%s", why);
+	if (rs->filter_error != 0 || rs->is_refused)
+		problem_report(&m->problems, PROBLEM_FILTER_FAILED,
+		    m->self.name, "%s", why);
+	else if (m->self.now - m->self.started >= RULES_GRACE_PERIOD)
+		problem_report(&m->problems, PROBLEM_RULES_MISSING,
+		    m->self.name, "%s", why);
+}
+
+static void
+note_sandbox(struct problems *list, const char *program, const struct layers *l,
+    bool is_bounded)
+{
+	char missing[128];
+
+	/* clang-format off */
+	snprintf(missing, sizeof(missing), "%s%s%s%s%s%s%s",
+	    l->rooted ? "" : ", NO chroot",
+	    l->no_caps ? "" : ", NO capabilities dropped",
+	    is_bounded ? "" : ", NO capabilities locked",
+	    l->no_new_privs ? "" : ", NO no_new_privs",
+	    l->limited ? "" : ", NO limits",
+	    l->filtered ? "" : ", NO seccomp",
+	    l->landlock > 0 ? "" : ", NO Landlock");
+	/* clang-format on */
+	if (missing[0] != '\0')
+		problem_note(list, NOTE_SANDBOX_INCOMPLETE, program,
+		    "the sandbox of %s is incomplete%s", program, missing);
+}
+
+/* A layer that a program does not use counts as present. */
+static void
+review_sandboxes(struct mesh *m)
+{
+	const unsigned layers = m->addrs.underlay.net.layers;
+	const struct layers priv = {.rooted = true,
+	    .no_caps = true,
+	    .no_new_privs = true,
+	    .limited = true,
+	    .filtered = (layers & PRIV_LAYER_SECCOMP) != 0,
+	    .landlock = (layers & PRIV_LAYER_LANDLOCK) != 0};
+
+	if (!(layers & PRIV_LAYER_USER))
+		problem_note(&m->problems, NOTE_PRIV_IS_ROOT, m->self.name,
+		    "wesher-priv runs as root, since its user is missing");
+	note_sandbox(&m->problems, "wesher", m->self.ops.layers(), true);
+	note_sandbox(&m->problems, "wesher-priv", &priv,
+	    (layers & PRIV_LAYER_BOUND) != 0);
+}
+
+void
+review_host(struct mesh *m)
+{
+	const char *lost = subprocess_lost_names();
+
+	if (lost != NULL)
+		problem_report(&m->problems, PROBLEM_PROCESS_STOPPED,
+		    m->self.name, "a child process has ended: %s", lost);
+	review_filter(m);
+	if (m->self.swim != NULL && ruleset_signer_is_retired(&m->ruleset))
+		problem_note(&m->problems, NOTE_SIGNER_RETIRED, m->self.name,
+		    "a retired key has signed the access rules, so new hosts "
+		    "refuse them");
+	if (m->ruleset.blocked > 0)
+		problem_note(&m->problems, PROBLEM_RULES_BLOCK, m->self.name,
+		    "its access rules have dropped packets: %llu",
+		    (unsigned long long)m->ruleset.blocked);
+	if (!m->conf->no_etc_hosts && m->addrs.underlay.net.hosts_fails)
+		problem_note(&m->problems, NOTE_HOSTS_NOT_WRITTEN, m->self.name,
+		    "/etc/hosts is not kept up to date; the log has the cause");
+	if (m->self.ops.layers != NULL)
+		review_sandboxes(m);
+}

@@ -1,0 +1,240 @@
+/*
+ * The part of the review that concerns other members, their routes and devices. It uses
+ * only what the daemon knows without a probe.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "wesher/gossip/mesh/mesh_int.h"
+
+/* A new member whose address is taken moves to a free one by itself. */
+#define REFUSAL_GRACE_PERIOD (5 * US_PER_S)
+/* WireGuard's REJECT_AFTER_TIME, in seconds: an older session carries no packets. */
+#define DEVICE_IDLE_AFTER 180
+#define WHY_ABSENT \
+	"it is off, asleep, or behind a firewall that drops everything"
+
+/* These members share one note each, since there may be a thousand of them. */
+struct groups {
+	struct name_list without_key, unfiltered, other_rules;
+};
+
+static void
+review_tunnel(
+    struct mesh *m, const struct member *mb, const struct peer_view *v)
+{
+	const enum problem_code code = refusal_code(v->why);
+	struct problems *list = &m->problems;
+	struct peers_outage o;
+	const bool is_out = peers_outage(m->self.peers, m->self.now, mb, &o);
+
+	if (is_out && code != PROBLEM_CODES)
+		problem_report(
+		    list, code, mb->name, "%s; %s", v->detail, o.advice.help);
+	else if (is_out)
+		problem_note(list, NOTE_NO_TUNNEL, mb->name,
+		    "no tunnel for %lld min with %s: %s; %s",
+		    (long long)o.age / 60, mb->name, o.advice.why,
+		    o.advice.help);
+	else if (code != PROBLEM_CODES && code != PROBLEM_OVERLAY_MISMATCH &&
+		 m->self.now - mb->since >= REFUSAL_GRACE_PERIOD)
+		problem_report(list, code, mb->name, "%s", v->detail);
+	else if (code != PROBLEM_CODES)
+		problem_note(list, code, mb->name, "%s", v->detail);
+	else if (v->path == PEERS_PATH_RELAYED)
+		problem_note(list, NOTE_RELAYED, mb->name,
+		    "its tunnel is relayed by %s",
+		    v->relay != NULL ? v->relay->name : "a member");
+	else if (v->path == PEERS_PATH_TCP)
+		problem_note(list, NOTE_TCP_FALLBACK, mb->name,
+		    "its tunnel uses the TCP fallback");
+}
+
+static void
+compare_rules(const struct ruleset *rs, const char *name,
+    const struct meta *meta, struct groups *g)
+{
+	const uint32_t own = rs->filter_error != 0 ? 0 : rs->own.stamp.version;
+	const uint32_t theirs = meta->caps & META_RULES ? meta->rules.version
+							: 0;
+	char entry[NAME_MAX_LEN + 16];
+
+	if (theirs == own || (own == 0 && (rs->filter & PRIV_FILTER_DENIES)))
+		return;
+	snprintf(entry, sizeof(entry), "%s (%u)", name, theirs);
+	if (theirs == 0 && !(meta->caps & META_DEFAULT_DENY))
+		name_list_add(&g->unfiltered, name);
+	else
+		name_list_add(&g->other_rules, entry);
+}
+
+static void
+review_member(struct mesh *m, const struct member *mb, struct groups *g)
+{
+	struct peer_view v;
+
+	if (mb->state == MEMBER_SUSPECT || mb->state == MEMBER_DEAD)
+		problem_note(
+		    &m->problems, NOTE_MEMBER_ABSENT, mb->name, WHY_ABSENT);
+	if (!is_other_online_member(mb))
+		return;
+	peers_view(m->self.peers, mb, &v);
+	if (mb->state == MEMBER_ALIVE)
+		review_tunnel(m, mb, &v);
+	compare_rules(&m->ruleset, mb->name, &v.meta, g);
+	if (m->state.old.replaced != 0 &&
+	    member_lacks_current_key(&m->trust, mb))
+		name_list_add(&g->without_key, mb->name);
+}
+
+static void
+note_group(struct mesh *m, enum problem_code code, const char *what,
+    const struct name_list *names)
+{
+	char total[32] = "";
+
+	if (names->n > 1)
+		snprintf(total, sizeof(total), " (%u in all)", names->n);
+	if (names->n > 0)
+		problem_note(&m->problems, code, m->self.name, "%s %s%s", what,
+		    names->text, total);
+}
+
+static int
+compare_names(const void *a, const void *b)
+{
+	const char *x = *(const char *const *)a, *y = *(const char *const *)b;
+	const int order = strcasecmp(x, y);
+
+	return order != 0 ? order : strcmp(x, y);
+}
+
+/* Hosts that have left are skipped: they may have rejoined with the new spelling. */
+static void
+review_name_case(struct mesh *m)
+{
+	const struct member_table *t = swim_members(m->self.swim);
+	size_t i, n = 0, max = t->n + failed_count(m->join.failed);
+	const struct state_node *absent;
+	const struct device *d;
+	const char **names;
+	int64_t since;
+
+	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
+		max++;
+	if ((names = calloc(max, sizeof(*names))) == NULL)
+		return;
+	for (i = 0; i < t->n; i++)
+		if (t->list[i]->state != MEMBER_LEFT)
+			names[n++] = t->list[i]->name;
+	for (i = 0;
+	     (absent = reconnect_next_absent(&m->join, &i, &since)) != NULL;)
+		names[n++] = absent->name;
+	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
+		names[n++] = d->id.name;
+	qsort(names, n, sizeof(*names), compare_names);
+	for (i = 1; i < n; i++)
+		if (check_differ_in_case(names[i - 1], names[i]))
+			problem_note(&m->problems, NOTE_NAME_CASE, names[i],
+			    "the names %s and %s differ only in letter case, "
+			    "which access rules and /etc/hosts ignore",
+			    names[i - 1], names[i]);
+	free(names);
+}
+
+static void
+note_unused_routes(struct mesh *m)
+{
+	const struct route_options *o = &m->conf->ranges;
+	struct ipnet accepted[ACCEPTED_MAX];
+	const struct router *r;
+	char buf[IPNET_STRLEN];
+	size_t i;
+
+	for (i = 0; i < o->n; i++)
+		if (m->addrs.underlay.net.is_local[i])
+			problem_note(&m->problems, NOTE_ROUTE_LOCAL,
+			    ipnet_str(&o->v[i].net, buf),
+			    "this host is in that network, or in a different "
+			    "one with the same addresses");
+	TAILQ_FOREACH (r, &m->routes.routers.all, entry)
+		for (i = 0; i < r->offer.nnets; i++)
+			if (r->offer.nets[i].bits != 0 &&
+			    is_other_online_member(r->member) &&
+			    choice_accepted_prefixes(o, &r->offer.nets[i],
+				r->member->name, accepted) == 0)
+				problem_note(&m->problems,
+				    PROBLEM_ROUTE_NOT_ACCEPTED,
+				    ipnet_str(&r->offer.nets[i], buf),
+				    "%s offers it, and this host does not "
+				    "accept it",
+				    r->member->name);
+}
+
+static void
+note_silent_hosts(struct mesh *m)
+{
+	const struct state_node *n;
+	const struct device *d;
+	int64_t since;
+	size_t i = 0;
+
+	while ((n = reconnect_next_absent(&m->join, &i, &since)) != NULL)
+		problem_note(
+		    &m->problems, NOTE_MEMBER_ABSENT, n->name, WHY_ABSENT);
+	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
+		if (d->is_own &&
+		    self_wall(&m->self) - d->handshake > DEVICE_IDLE_AFTER)
+			problem_note(&m->problems, PROBLEM_DEVICE_SILENT,
+			    d->id.name,
+			    "it is idle or off, or cannot reach its gateway");
+}
+
+static void
+review_shared_name(struct mesh *m, const struct member *mb)
+{
+	const struct name_conflict *c = name_conflict_find(&m->join, mb);
+	char at[2][IPPORT_STRLEN], key[2][KEY_STRLEN];
+	struct meta meta;
+
+	if (c == NULL || check_is_zero(c->key, WG_KEY_LEN) ||
+	    mb->state != MEMBER_ALIVE)
+		return;
+	(void)meta_decode(member_meta(mb), mb->metalen, &meta);
+	problem_report(&m->problems, PROBLEM_NAME_SHARED, mb->name,
+	    "two hosts have this name, %s with key %s and %s with key %s; one "
+	    "must be stopped",
+	    ipport_str(&mb->at, at[0]), key_str(meta.pubkey, key[0]),
+	    ipport_str(&c->at, at[1]), key_str(c->key, key[1]));
+}
+
+void
+review_members(struct mesh *m)
+{
+	const struct member_table *t = swim_members(m->self.swim);
+	const unsigned health = swim_health(m->self.swim);
+	struct groups g = {0};
+	unsigned i, alive = 0;
+
+	for (i = 0; i < t->n; i++) {
+		review_member(m, t->list[i], &g);
+		review_shared_name(m, t->list[i]);
+		alive += t->list[i]->state == MEMBER_ALIVE;
+	}
+	note_group(m, NOTE_KEY_MISSING, "the new cluster key is missing at",
+	    &g.without_key);
+	note_group(m, NOTE_MEMBERS_UNFILTERED,
+	    "members lack the signed rules; these do not filter:",
+	    &g.unfiltered);
+	note_group(m, NOTE_RULES_DIFFER,
+	    "the access rules differ; versions:", &g.other_rules);
+	/* The health score says nothing about this host unless another member answers. */
+	if (alive > 1 && health > 0)
+		problem_note(&m->problems, NOTE_MISSED_ANSWERS, m->self.name,
+		    "this host misses answers (health %u)", health);
+	review_name_case(m);
+	note_unused_routes(m);
+	note_silent_hosts(m);
+}

@@ -1,0 +1,190 @@
+/*
+ * Whether tunnels are alive, in the gossip process. WireGuard has no events, so
+ * this file reads its counters, and records when each tunnel has sent and
+ * received. No other file compares counters to tell that.
+ */
+#include "wesher/gossip/peers/peers_int.h"
+
+/* A step that waits for counters runs again after this time. */
+#define STATS_POLL_INTERVAL (250 * US_PER_MS)
+/* An unanswered request for counters is repeated after this time. */
+#define STATS_TIMEOUT (1 * US_PER_S)
+/*
+ * Each peer above the threshold lengthens the interval between requests for
+ * counters. The maximum must stay below the 5 s that hold_down.c waits.
+ */
+#define STATS_PACING_THRESHOLD	500
+#define STATS_INTERVAL_PER_PEER (2 * US_PER_MS)
+#define STATS_INTERVAL_MAX	(4 * US_PER_S)
+/* Two keepalives are less than this, and the smallest TCP segment is not. */
+#define TRAFFIC_BYTES_MIN 80
+
+/* The kernel always reports all peers, so a large table is read less often. */
+static int64_t
+next_stats_time(const struct peers *ps)
+{
+	int64_t gap = ps->n > STATS_PACING_THRESHOLD
+			  ? (ps->n - STATS_PACING_THRESHOLD) *
+				STATS_INTERVAL_PER_PEER
+			  : 0;
+
+	return ps->req.stats_at + MIN(gap, STATS_INTERVAL_MAX);
+}
+
+int64_t
+peer_stats_due(const struct peers *ps)
+{
+	const bool answered = ps->req.stats_done_at >= ps->req.stats_at;
+
+	return answered && next_stats_time(ps) > ps->now
+		   ? next_stats_time(ps)
+		   : ps->now + STATS_POLL_INTERVAL;
+}
+
+static void
+request_stats(struct peers *ps)
+{
+	struct peer_requests *r = &ps->req;
+
+	r->stats_at = ps->now;
+	r->stats_done_at = INT64_MIN;
+	r->stats_refused = false;
+	r->stats_seq = ps->cfg.ops->stats(ps->cfg.arg);
+}
+
+bool
+peer_stats_fresh(struct peers *ps, int64_t since)
+{
+	struct peer_requests *r = &ps->req;
+	bool answered = r->stats_done_at >= r->stats_at;
+
+	if (answered && r->stats_at >= since)
+		return true;
+	if (ps->now >=
+	    (answered ? next_stats_time(ps) : r->stats_at + STATS_TIMEOUT))
+		request_stats(ps);
+	return false;
+}
+
+void
+peers_read_counters(struct peers *ps, int64_t now)
+{
+	ps->now = now;
+	(void)peer_stats_fresh(ps, now);
+}
+
+bool
+peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since)
+{
+	ps->now = now;
+	return peer_stats_fresh(ps, since);
+}
+
+void
+liveness_poll_in(struct peers *ps, int64_t wait)
+{
+	ps->poll_at = earlier(ps->poll_at, ps->now + wait);
+}
+
+void
+liveness_tick(struct peers *ps)
+{
+	/* The answer schedules the next reading, but may get lost. */
+	if (ps->poll_at <= ps->now)
+		ps->poll_at = peer_stats_fresh(ps, ps->now)
+				  ? ps->now + STATS_TIMEOUT
+				  : peer_stats_due(ps);
+}
+
+void
+liveness_reset(const struct peers *ps, struct peer *p, bool is_unused)
+{
+	if (p->handshake != 0)
+		p->ev.lost_at = ps->now;
+	p->has_stat = false;
+	p->handshake = 0;
+	p->rx = p->tx = 0;
+	p->live = (struct liveness){is_unused ? ps->now : LONG_AGO, LONG_AGO,
+	    LONG_AGO, LONG_AGO, LONG_AGO};
+}
+
+bool
+liveness_session_is_valid(const struct peers *ps, const struct peer *p)
+{
+	return p->handshake != 0 &&
+	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <
+		   PEER_SESSION_LIFETIME;
+}
+
+bool
+peers_is_unanswered(const struct member *m, int64_t since)
+{
+	const struct peer *p = m->udata;
+
+	/* path_watch.c checks the tunnels that carry keepalives. */
+	return p != NULL && !p->req.keepalive && !p->want.behind_nat &&
+	       p->live.sent_at >= since && p->live.traffic_at < since;
+}
+
+static void
+compare_counters(struct peers *ps, struct peer *p, const struct priv_stat *s)
+{
+	struct liveness *l = &p->live;
+
+	if (s->rx != p->rx && s->rx != 0) {
+		l->received_after = l->read_at;
+		l->received_at = ps->now;
+	}
+	if (l->read_at != LONG_AGO && s->rx >= p->rx + TRAFFIC_BYTES_MIN)
+		l->traffic_at = ps->now;
+	if (l->read_at != LONG_AGO && s->tx >= p->tx + TRAFFIC_BYTES_MIN)
+		l->sent_at = ps->now;
+	if (s->h.seq == ps->req.stats_seq)
+		l->read_at = ps->req.stats_at;
+	p->rx = s->rx;
+	p->tx = s->tx;
+}
+
+static void
+take_reading(struct peers *ps, struct peer *p, const struct priv_stat *s)
+{
+	const struct ipport was = p->endpoint;
+
+	/* An earlier request may show the peer as it was before its reset. */
+	if (s->h.seq == 0 || s->h.seq != ps->req.stats_seq ||
+	    ps->req.stats_at >= p->live.read_at)
+		compare_counters(ps, p, s);
+	if (p->handshake != 0 && s->handshake == 0)
+		p->ev.lost_at = ps->now;
+	p->has_stat = priv_ep_from(&p->endpoint, &s->endpoint);
+	p->has_psk = s->flags & PRIV_STAT_PSK;
+	p->handshake = s->handshake;
+	tunnel_events_stat(ps, p);
+	if (p->m != NULL && !path_is_active(p->path) && was.ip.len != 0 &&
+	    ipport_cmp(&was, &p->endpoint) != 0)
+		ps->cfg.ops->roamed(ps->cfg.arg, p->m);
+}
+
+void
+peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
+{
+	const bool last = (s->flags & PRIV_STAT_LAST) &&
+			  s->h.seq == ps->req.stats_seq;
+	struct peer *p = peer_by_key(ps, s->key);
+
+	ps->now = now;
+	if (p != NULL && p->applied &&
+	    memcmp(p->have.key, s->key, WG_KEY_LEN) == 0)
+		take_reading(ps, p, s);
+	if ((s->flags & PRIV_STAT_LAST) && ps->req.stats_refused)
+		request_stats(ps);
+	if (!last)
+		return;
+	ps->req.stats_done_at = now;
+	if (ps->poll_at > now + COUNTERS_AGE_MAX)
+		ps->poll_at = NEVER;
+	TAILQ_FOREACH (p, &ps->all, all)
+		tunnel_counters_read(ps, p);
+	tunnel_events_stats_done(ps);
+	peer_send_requests(ps);
+}

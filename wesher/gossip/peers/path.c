@@ -1,0 +1,504 @@
+/*
+ * The path of each tunnel, in the gossip process: wesher-protocol(7), PATHS.
+ * There is one state machine for each member that is not simply reached at its
+ * announced address.
+ *
+ * The end that lacks a path searches: it sets its endpoint to one candidate
+ * after the other. The other end only punches a hole into its NAT, and follows
+ * by WireGuard's roaming. So no message can change the endpoint of a working
+ * tunnel, and initiations do not cross. Any packet that comes through the
+ * tunnel ends the search.
+ *
+ * A relayed tunnel searches in the same way for a direct path.
+ */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "wesher/gossip/peers/peers_int.h"
+
+#define RTT_GUESS (200 * US_PER_MS)
+/* After failed searches, timeouts grow up to this limit, since the link may be
+ * slow. They grow less once the round-trip time is known. */
+#define TIMEOUT_MAX (4 * US_PER_S)
+/* How long this host postpones its path search while the member searches. */
+#define YIELD_TIMEOUT (3 * US_PER_S)
+/* How often in a row this host postpones its search for the member's. Once is
+ * not enough: if both ends postpone, they resume at the same time. */
+#define YIELDS_MAX 2
+/* If two hosts behind NAT know each other only from gossip, the one with the
+ * smaller key starts to search after this delay. */
+#define START_DELAY_BEHIND_NAT (800 * US_PER_MS)
+#define SKIP_BACKOFF_INTERVAL  (1 * US_PER_S)
+#define MESSAGE_RATE	       200 /* path messages a second */
+#define MESSAGE_BURST	       1000
+
+void
+paths_init(struct paths *all)
+{
+	all->skip_backoff_at = NEVER;
+	all->skipped_backoff_at = all->readdressed_at = LONG_AGO;
+	all->own_limit = (struct bucket){
+	    .rate = MESSAGE_RATE, .burst = MESSAGE_BURST};
+	all->reply_limit = all->own_limit;
+}
+
+bool
+path_has_session(const struct peers *ps, const struct peer *p)
+{
+	return liveness_session_is_valid(ps, p) && !p->req.reset &&
+	       !p->path->reset_pending && !p->path->session_is_stale;
+}
+
+int64_t
+path_rtt(const struct peer *p)
+{
+	if (p->path != NULL && p->path->rtt != 0)
+		return p->path->rtt;
+	return member_rtt(p->m) != -1 ? member_rtt(p->m) : RTT_GUESS;
+}
+
+int64_t
+path_timeout(const struct path *t, int64_t rtt, unsigned trips)
+{
+	/* A punch has just measured the round trip. It must end before the other
+	 * end's turn, or their initiations may cross. */
+	const unsigned failures = t->state == PATH_PUNCHING && t->punch.answered
+				      ? 0
+				      : t->failed_searches;
+	/* The last round trip may be that of a much shorter path. */
+	const int64_t trip = failures > 0 ? MAX(rtt, RTT_GUESS) : rtt;
+	const int64_t once = trip * trips + REPLY_TIMEOUT_MARGIN;
+
+	return earlier(once << MIN(failures, t->rtt != 0 ? 2u : 4u),
+	    MAX(once, TIMEOUT_MAX));
+}
+
+int64_t
+path_set_endpoint(struct peers *ps, struct peer *p, const struct ipport *to,
+    uint16_t tag, int64_t ping_wait)
+{
+	struct path *t = p->path;
+
+	t->endpoint = *to;
+	t->has_old_endpoint = false;
+	t->tag = tag;
+	t->ping_wait = ping_wait;
+	t->endpoint_pending = p->req.renew = true;
+	/* WireGuard initiates at most every 5 s, unless the peer is new. */
+	if (to->ip.len == 0 || (ping_wait != 0 && !path_has_session(ps, p)))
+		t->reset_pending = true;
+	peer_enqueue(ps, p);
+	return NEVER;
+}
+
+void
+path_restore_endpoint(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->tag != 0 && t->good_endpoint.ip.len != 0 &&
+	    ipport_cmp(&t->endpoint, &t->good_endpoint) != 0)
+		(void)path_set_endpoint(ps, p, &t->good_endpoint, 0, 0);
+}
+
+void
+path_enter(struct peers *ps, struct peer *p, enum path_state state)
+{
+	struct path *t = p->path;
+
+	t->state = state;
+	t->steps = 0;
+	t->ping_wait = 0;
+	t->needs_counters = t->waits_for_keepalive = false;
+	peer_schedule(ps, p, &t->step_at, ps->now);
+}
+
+/* During a search or a check, the next step first reads WireGuard's counters,
+ * which show whether the endpoint has answered. */
+void
+path_schedule(struct peers *ps, struct peer *p, int64_t wait)
+{
+	struct path *t = p->path;
+
+	t->needs_counters =
+	    wait > PEER_SETUP_DELAY &&
+	    (t->type == PEERS_PATH_NONE || t->state == PATH_CHECKING);
+	t->counters_due = wait == NEVER ? NEVER : ps->now + wait;
+	peer_schedule(ps, p, &t->step_at, t->counters_due);
+}
+
+void
+path_tick(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	/* While a request is unanswered, path_applied() continues later. */
+	if (!path_is_active(t) || !p->applied || t->endpoint_pending)
+		return;
+	path_relay_tick(ps, p);
+	path_punch_tick(ps, p);
+	path_tcp_tick(ps, p);
+	if (t->step_at > ps->now)
+		return;
+	if (t->needs_counters && !peer_stats_fresh(ps, t->counters_due))
+		t->step_at = peer_stats_due(ps);
+	else
+		path_run_steps(ps, p);
+}
+
+int64_t
+path_deadline(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	if (!path_is_active(t) || !p->applied || t->endpoint_pending)
+		return NEVER;
+	return earlier(earlier(t->step_at, t->race_at),
+	    earlier(t->relay.renew_at, t->punch.timed_punch_at));
+}
+
+void
+path_applied(struct peers *ps, struct peer *p, bool fresh)
+{
+	struct path *t = p->path;
+
+	if (fresh)
+		path_watch_reset(ps, p);
+	if (fresh && !t->endpoint_pending && t->type != PEERS_PATH_NONE)
+		path_restart(ps, p, false);
+	t->endpoint_pending = p->req.renew;
+	peer_timer_set(&ps->timers, p, ps->now);
+	if (t->endpoint_pending || t->ping_wait == 0)
+		return;
+	path_send_ping(ps, p, t->tag);
+	path_schedule(ps, p, t->ping_wait);
+	t->ping_wait = 0;
+}
+
+bool
+path_refused(struct peers *ps, struct peer *p, int error)
+{
+	struct path *t = p->path;
+
+	if (!path_is_active(t))
+		return false;
+	p->req.renew = t->endpoint_pending; /* for the next attempt */
+	if (t->endpoint.ip.len == 0 ||
+	    (error != ELOOP && error != EDESTADDRREQ))
+		return false;
+	path_candidates_refused(&t->candidates, &t->endpoint);
+	if (ipport_cmp(&t->good_endpoint, &t->endpoint) == 0)
+		t->good_endpoint = (struct ipport){.port = 0};
+	t->endpoint = (struct ipport){.port = 0};
+	t->endpoint_pending = p->req.renew = t->reset_pending =
+	    t->needs_counters = false;
+	peer_schedule(ps, p, &t->step_at, ps->now);
+	return true;
+}
+
+/* A relay or a publicly reachable member has become available, so let all
+ * tunnels without a path search again soon. */
+static void
+paths_skip_backoff(struct peers *ps)
+{
+	ps->paths.skip_backoff_at = MAX(
+	    ps->paths.skipped_backoff_at + SKIP_BACKOFF_INTERVAL, ps->now);
+}
+
+void
+path_up(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	t->tag = 0;
+	t->session_is_stale = t->punch.answered = false;
+	t->failed_searches = t->yields = 0;
+	t->search_at = ps->now;
+	/*
+	 * WireGuard queued the pings for other candidates until the handshake,
+	 * and then sent them to this endpoint. Change the nonce, so that their
+	 * replies are ignored.
+	 */
+	if (t->type == PEERS_PATH_NONE)
+		t->nonce = ps->cfg.ops->random(ps->cfg.arg);
+	if (t->type == PEERS_PATH_NONE && !p->want.behind_nat)
+		paths_skip_backoff(ps);
+	path_tcp_cancel_race(ps, p);
+	path_enter(ps, p, PATH_UP);
+	path_watch_up(ps, p);
+}
+
+void
+path_traffic_received(struct peers *ps, struct peer *p)
+{
+	if (p->path->needs_ping_reply)
+		path_send_ping(ps, p, 0);
+	else
+		path_up(ps, p);
+}
+
+void
+path_switch(struct peers *ps, struct peer *p, const struct ipport *to)
+{
+	p->path->candidates.switch_to = *to;
+	if (p->path->punch.offer_at <= ps->now)
+		path_punch_postpone(ps, p);
+	path_enter(ps, p, PATH_SETTLING);
+}
+
+void
+path_verify(struct peers *ps, struct peer *p)
+{
+	if (p->path->type == PEERS_PATH_NONE || p->path->state == PATH_CHECKING)
+		return;
+	path_restore_endpoint(ps, p);
+	path_enter(ps, p, PATH_CHECKING);
+	path_watch_new_baseline(ps, p);
+}
+
+void
+path_extend_check_timeout(struct peer *p, enum path_state was)
+{
+	if (p->path->state == PATH_CHECKING && was != PATH_CHECKING)
+		p->path->waits_for_keepalive = !p->path->pings_pass;
+}
+
+void
+path_lost(struct peers *ps, struct peer *p)
+{
+	if (p->path->type != PEERS_PATH_NONE) {
+		path_set_type(ps, p, PEERS_PATH_NONE);
+		path_watch_new_baseline(ps, p);
+	}
+	p->path->failed_searches = 0;
+	p->path->search_at = ps->now;
+	path_enter(ps, p, PATH_WAITING);
+}
+
+void
+path_skip_backoff(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->state == PATH_WAITING && t->failed_searches > 0 &&
+	    t->yields == 0)
+		t->search_at = ps->now;
+	if (t->state == PATH_WAITING || t->state == PATH_UP)
+		path_enter(ps, p, t->state);
+}
+
+void
+path_yield(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	/* Path messages can be forged, so limit how often they postpone this
+	 * host's search. */
+	if (t->yields == YIELDS_MAX)
+		return;
+	t->yields += t->type == PEERS_PATH_NONE;
+	t->search_at = ps->now + YIELD_TIMEOUT;
+	if (t->state != PATH_WAITING && t->state != PATH_REQUESTING &&
+	    t->state != PATH_OFFERING && t->state != PATH_GREETING)
+		return;
+	path_enter(ps, p, t->type == PEERS_PATH_NONE ? PATH_WAITING : PATH_UP);
+}
+
+/* How long this host waits before its first path search, so that the member can
+ * search first. */
+static int64_t
+start_delay(const struct peers *ps, const struct peer *p, bool goes_first)
+{
+	if (!p->want.behind_nat)
+		return 0;
+	if (!ps->cfg.behind_nat)
+		return YIELD_TIMEOUT;
+	if (goes_first)
+		return 0;
+	return peer_goes_first(ps, p) ? START_DELAY_BEHIND_NAT : YIELD_TIMEOUT;
+}
+
+void
+path_restart(struct peers *ps, struct peer *p, bool goes_first)
+{
+	struct path *t = p->path;
+
+	t->has_old_endpoint |= path_is_active(t) && t->endpoint.ip.len != 0;
+	path_lost(ps, p);
+	t->endpoint = t->good_endpoint = (struct ipport){.port = 0};
+	t->tag = 0;
+	t->yields = 0;
+	t->search_at = ps->now + start_delay(ps, p, goes_first);
+	path_punch_reset(ps, p);
+}
+
+struct path *
+path_get_or_alloc(struct peer *p)
+{
+	if (p->path == NULL && (p->path = calloc(1, sizeof(*p->path))) != NULL)
+		p->path->type = PEERS_PATH_NONE;
+	return p->path;
+}
+
+bool
+path_start(struct peers *ps, struct peer *p, bool goes_first)
+{
+	struct path *t = path_get_or_alloc(p);
+
+	if (t == NULL || t->state != PATH_OFF)
+		return t != NULL;
+	handshake_cancel(p);
+	t->lost_at = ps->now;
+	t->relay.renew_at = t->race_at = NEVER;
+	t->nonce = ps->cfg.ops->random(ps->cfg.arg);
+	path_restart(ps, p, goes_first);
+	path_candidates_update(ps, p);
+	if (!p->applied && !ps->cfg.adopted)
+		return true;
+	/* The tunnel may work already. */
+	if (p->applied)
+		t->endpoint = t->good_endpoint = p->have.endpoint;
+	if (p->applied && p->has_stat && p->handshake != 0)
+		t->type = PEERS_PATH_DIRECT;
+	path_enter(ps, p, PATH_CHECKING);
+	path_watch_new_baseline(ps, p);
+	t->needs_counters = true;
+	t->counters_due = ps->now;
+	return true;
+}
+
+void
+path_stop(struct peer *p)
+{
+	if (!path_is_active(p->path))
+		return;
+	p->path->state = p->path->logged_state = PATH_OFF;
+	p->path->type = PEERS_PATH_NONE;
+	p->path->endpoint_pending = p->path->reset_pending = p->req.renew =
+	    false;
+	p->path->session_is_stale = false;
+	p->have.link_id = p->want.link_id;
+}
+
+bool
+path_bypasses_announced_addr(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	return path_is_active(t) && t->type != PEERS_PATH_NONE &&
+	       !(path_is_direct(t) &&
+		   ipaddr_eq(&t->good_endpoint.ip, &p->want.endpoint.ip));
+}
+
+bool
+path_uses_relay_or_tcp(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	return t->type == PEERS_PATH_RELAYED || t->type == PEERS_PATH_TCP;
+}
+
+/* A host lists its router's address first. */
+static bool
+lists_nat_router(const struct endpoints *list)
+{
+	return list->n > 0 && list->e[0].observed;
+}
+
+/*
+ * Does a tunnel between two publicly reachable hosts depend on a NAT mapping? A
+ * router that forwards ports may still change the source port of outgoing
+ * packets, and WireGuard at the other end roams to that port. Also, no test has
+ * shown that a member's second address is reachable. A large mesh of hosts
+ * behind one-to-one NAT is spared the keepalives.
+ */
+static bool
+may_need_nat_mapping(const struct peers *ps, const struct peer *p)
+{
+	if (ps->n > LARGE_MESH_THRESHOLD || !p->want.supports_paths ||
+	    p->m == NULL)
+		return false;
+	if (p->handshake != 0 && p->want.endpoint.ip.len != p->m->at.ip.len)
+		return true;
+	/*
+	 * A second host behind the member's router may have sent from the
+	 * forwarded cluster port. The router then takes this host's gossip for
+	 * replies to that host, for as long as the gossip keeps coming.
+	 */
+	if (p->handshake != 0 && p->path != NULL &&
+	    p->path->candidates.listed_via_tunnel &&
+	    lists_nat_router(&p->path->candidates.listed))
+		return true;
+	return lists_nat_router(&ps->paths.own) &&
+	       (p->m->answered || p->handshake != 0 || p->req.keepalive ||
+		   ps->cfg.adopted);
+}
+
+bool
+path_is_needed(const struct peers *ps, const struct peer *p)
+{
+	if (p->want.behind_nat || p->want.partly_reachable ||
+	    !ps->cfg.ops->reaches(ps->cfg.arg, &p->want.endpoint.ip))
+		return true;
+	/* Probes must use a tunnel that may depend on a NAT mapping. */
+	if (p->handshake != 0 && may_need_nat_mapping(ps, p))
+		return true;
+	return ps->cfg.tunnel_only ||
+	       ((ps->cfg.behind_nat || ps->cfg.partly_reachable) &&
+		   p->want.supports_paths);
+}
+
+void
+path_update(struct peers *ps, struct peer *p, const struct peer *old,
+    enum peers_news news)
+{
+	if (!p->wanted || p->m == NULL) {
+		path_stop(p);
+		return;
+	}
+	if (p->want.relays && !old->want.relays)
+		paths_skip_backoff(ps);
+	if (p->want.relays &&
+	    (news == PEERS_DIRECT || news == PEERS_JOIN_REQUEST))
+		path_relay_restarted(ps, p);
+	if (!path_is_active(p->path)) {
+		if (path_is_needed(ps, p))
+			(void)path_start(ps, p, news == PEERS_JOIN_REPLY);
+		return;
+	}
+	path_candidates_update(ps, p);
+	path_punch_update(ps, p);
+	if (p->want.link_id != 0 && p->want.link_id != old->want.link_id) {
+		/* The member has created its interface again, but may already
+		 * have started a new session. */
+		p->path->session_is_stale = true;
+		path_verify(ps, p);
+		path_skip_backoff(ps, p);
+	} else if (ipport_cmp(&p->want.endpoint, &old->want.endpoint) != 0) {
+		path_punch_reset(ps, p);
+		path_verify(ps, p);
+		path_skip_backoff(ps, p);
+	}
+}
+
+bool
+path_needs_keepalive(const struct peers *ps, const struct peer *p)
+{
+	return ps->cfg.behind_nat || ps->cfg.partly_reachable ||
+	       (!p->want.behind_nat && (path_bypasses_announced_addr(p) ||
+					   may_need_nat_mapping(ps, p)));
+}
+
+void
+paths_tick(struct peers *ps)
+{
+	struct peer *p;
+
+	if (ps->paths.skip_backoff_at > ps->now)
+		return;
+	ps->paths.skip_backoff_at = NEVER;
+	ps->paths.skipped_backoff_at = ps->now;
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (path_is_active(p->path) && p->path->state == PATH_WAITING)
+			path_skip_backoff(ps, p);
+}

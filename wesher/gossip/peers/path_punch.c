@@ -1,0 +1,375 @@
+/*
+ * Hole punching, in the gossip process. Each end sends to the other's
+ * endpoints, so that its own NAT router lets the other's packets in.
+ *
+ * If a packet reaches a Linux NAT router before its own host has sent one, the
+ * router tracks that packet as a connection. It then maps the host to a
+ * different port towards the other end, which nobody knows, until 30 s after
+ * the last packet. So both ends must send within one one-way trip, and stay
+ * silent after a failure. The end that offers measures the round trip of the
+ * answer, sends a sync by the same route, and waits half of that time.
+ *
+ * The other end then has a turn of its own: behind symmetric NAT, only the end
+ * that initiates can reveal its port.
+ */
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/peers/peers_int.h"
+
+#define OFFERS_MAX    3
+#define OFFER_BACKOFF (200 * US_PER_MS)
+/* After a move, an offer waits this many steps for the new public endpoint. */
+#define ENDPOINT_WAIT_STEPS    20
+#define ENDPOINT_WAIT_INTERVAL (40 * US_PER_MS)
+/* The offering end delays its punch by this margin, since the answering end
+ * needs a moment to punch through wesher-priv. */
+#define SYNC_MARGIN	  (5 * US_PER_MS)
+#define SECOND_TURN_DELAY (3 * US_PER_S)
+/* SYNC_MARGIN favours the answering end. This delay makes the ends swap the
+ * roles of offering and answering in the next round. */
+#define ROLE_SWAP_DELAY		(1 * US_PER_S)
+#define PUNCH_BACKOFF_MIN	(38 * US_PER_S)
+#define PUNCH_BACKOFF_DOUBLINGS 3
+/* While the TCP fallback works, UDP can be tried often without harm. */
+#define UDP_RETRY_INTERVAL (15 * US_PER_S)
+/* A member can make this end punch a few times at once, then only rarely. */
+#define REQUESTED_PUNCH_INTERVAL (10 * US_PER_S)
+#define REQUESTED_PUNCH_BURST	 4
+
+/* Older members punch at the time in their metadata, and then whenever the
+ * clock is a multiple of this period. */
+#define TIMED_PUNCH_PERIOD (50 * US_PER_S)
+#define TIMED_PUNCHES_MAX  7
+/* An announced time that is further ahead comes from a wrong clock. */
+#define TIMED_PUNCH_AHEAD_MAX (10 * US_PER_S)
+#define TIMED_PUNCH_GAP_MIN   (35 * US_PER_S)
+/*
+ * The rate limit of punches at a time announced in metadata. It is stricter
+ * than REQUESTED_PUNCH_INTERVAL, because one announcement can make many members
+ * send packets.
+ */
+#define TIMED_PUNCH_INTERVAL (45 * US_PER_S)
+#define TIMED_PUNCH_BURST    3
+/* A timed punch is postponed by this delay while a check of the tunnel runs. */
+#define TIMED_PUNCH_DELAY (100 * US_PER_MS)
+
+void
+path_punch_selected(struct peers *ps, struct peer *p)
+{
+	const struct path_candidates *all = &p->path->candidates;
+	const struct path_candidate *c;
+
+	for (c = all->list; c < all->list + all->n; c++)
+		if (c->selected)
+			ps->cfg.ops->punch(ps->cfg.arg, &c->at);
+}
+
+/* A rate limit: allow `burst` punches at once, and then one in each
+ * interval. */
+static bool
+may_punch(
+    const struct peers *ps, int64_t *until, int64_t interval, unsigned burst)
+{
+	if (*until < ps->now)
+		*until = ps->now;
+	if (*until - ps->now > (burst - 1) * interval)
+		return false;
+	*until += interval;
+	return true;
+}
+
+/* Open this host's NAT for the member's packets. If this host is trying
+ * candidates itself, keep its selection. */
+static void
+punch_for_member(struct peers *ps, struct peer *p)
+{
+	if (p->path->state != PATH_DIALING && p->path->state != PATH_PUNCHING)
+		path_candidates_select(ps, p, SELECT_ALL);
+	path_punch_selected(ps, p);
+}
+
+void
+path_punch_reset(struct peers *ps, struct peer *p)
+{
+	struct path_punch *k = &p->path->punch;
+
+	k->offer_at = ps->now;
+	k->failed_rounds = 0;
+	k->is_second_turn = false;
+	k->announced_time = 0;
+	k->timed_punch_at = NEVER;
+	path_punch_update(ps, p);
+}
+
+void
+path_punch_yield(struct peers *ps, struct peer *p)
+{
+	struct path_punch *k = &p->path->punch;
+
+	k->offer_at = MAX(k->offer_at, ps->now + SECOND_TURN_DELAY);
+}
+
+/* How long to stay silent after a failed round of punching. */
+static int64_t
+punch_backoff(const struct peer *p)
+{
+	if (p->path->type == PEERS_PATH_TCP && !p->want.behind_nat)
+		return UDP_RETRY_INTERVAL;
+	/* Do not back off further: there is no working tunnel to disturb. */
+	if (p->path->type == PEERS_PATH_NONE)
+		return PUNCH_BACKOFF_MIN;
+	return PUNCH_BACKOFF_MIN
+	       << MIN(p->path->punch.failed_rounds, PUNCH_BACKOFF_DOUBLINGS);
+}
+
+void
+path_punch_postpone(struct peers *ps, struct peer *p)
+{
+	struct path_punch *k = &p->path->punch;
+
+	k->offer_at = ps->now + punch_backoff(p);
+	k->failed_rounds++;
+	k->is_second_turn = false;
+}
+
+static bool
+knows_public_addr(const struct peers *ps)
+{
+	const struct endpoints *own = &ps->paths.own;
+
+	return !ps->cfg.behind_nat || ps->paths.was_observed ||
+	       (own->n > 0 && own->e[0].observed);
+}
+
+static bool
+has_public_ipv6(const struct peers *ps)
+{
+	const struct endpoints *own = &ps->paths.own;
+	const struct endpoint *e;
+
+	for (e = own->e; e < own->e + own->n; e++)
+		if (e->at.ip.len == 16 && !ipaddr_is_private(&e->at.ip))
+			return true;
+	return false;
+}
+
+/* If even the relay is reached by TCP, this network blocks UDP. Punching then
+ * helps only behind the same NAT router, or by IPv6. */
+static bool
+udp_is_blocked(const struct peers *ps, const struct peer *p)
+{
+	return p->path->type == PEERS_PATH_RELAYED &&
+	       ipaddr_is_loopback(&p->path->good_endpoint.ip) &&
+	       !path_candidates_share_router(ps, p) && !has_public_ipv6(ps);
+}
+
+/* Returns false if no message can reach the member. If m is NULL, nothing is
+ * sent. */
+static bool
+send_offer(struct peers *ps, struct peer *p, const struct path_message *m)
+{
+	const bool works = p->path->type != PEERS_PATH_NONE;
+	const bool tunnel = works && path_can_ping(ps, p);
+	const bool direct = !p->want.behind_nat &&
+			    (p->m->heard || peer_addr_is_verified(p));
+
+	if (!p->want.supports_paths)
+		return false;
+	if ((tunnel || direct) && m != NULL)
+		path_send(ps, p, m);
+	return tunnel || path_send_via_forwarder(ps, p, m) || direct;
+}
+
+int64_t
+path_punch_offer(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct path_punch *k = &t->punch;
+	struct path_message m;
+
+	if (t->steps == 0)
+		k->offers = 0;
+	/* The backoff does not apply to a publicly reachable member. */
+	if ((k->offer_at > ps->now && p->want.behind_nat) ||
+	    k->offers == OFFERS_MAX || t->type == PEERS_PATH_DIRECT ||
+	    (udp_is_blocked(ps, p) && p->want.behind_nat) ||
+	    (t->type == PEERS_PATH_TCP && !p->want.behind_nat))
+		return 0;
+	/* No UDP has come back yet, so the first search skips ahead to TCP. */
+	if (ps->cfg.behind_nat && !p->want.behind_nat && p->want.accepts_tcp &&
+	    member_rtt(p->m) == -1 && p->handshake == 0 &&
+	    t->failed_searches == 0)
+		return 0;
+	if (!knows_public_addr(ps) && p->want.behind_nat &&
+	    t->steps < ENDPOINT_WAIT_STEPS && send_offer(ps, p, NULL))
+		return ENDPOINT_WAIT_INTERVAL;
+	path_fill_message(ps, p, PATH_OFFER, &m);
+	if (!send_offer(ps, p, &m))
+		return 0;
+	k->next_forwarder++;
+	/* Wait longer after each offer, since the round-trip time may have been
+	 * measured on a much shorter path. */
+	return path_timeout(t, path_rtt(p), 1) + k->offers++ * OFFER_BACKOFF;
+}
+
+/* Verify the tunnel if the other end says that it has lost the session. */
+static void
+check_session_flag(
+    struct peers *ps, struct peer *p, const struct path_message *m)
+{
+	if (!(m->flags & PATH_F_NO_SESSION) || p->handshake == 0)
+		return;
+	p->path->session_is_stale = true;
+	path_verify(ps, p);
+}
+
+static void
+recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
+    const struct path_message *m)
+{
+	struct path *t = p->path;
+	struct path_message answer;
+
+	if (udp_is_blocked(ps, p))
+		return;
+	/* The offers have crossed: only the end with the greater key
+	 * answers. */
+	if (t->state == PATH_OFFERING && t->punch.offers > 0 &&
+	    peer_goes_first(ps, p))
+		return;
+	path_fill_message(ps, p, PATH_ANSWER, &answer);
+	answer.nonce = t->punch.offer_nonce = m->nonce;
+	answer.stamp = m->stamp;
+	t->punch.awaits_sync = true;
+	path_send_to_addr(ps, from, &answer);
+	if (t->type != PEERS_PATH_NONE)
+		path_punch_yield(ps, p);
+	/* Do not postpone the search during a relay request: the relay's notice
+	 * may make the member postpone its search too. */
+	if (t->state != PATH_REQUESTING)
+		path_yield(ps, p);
+	check_session_flag(ps, p, m);
+	/* This host's public address may have changed: ping, so that the peer
+	 * learns it. */
+	if (path_is_direct(t))
+		path_verify(ps, p);
+}
+
+static void
+recv_answer(struct peers *ps, struct peer *p, const struct ipport *from,
+    const struct path_message *m)
+{
+	struct path *t = p->path;
+	struct path_message sync;
+
+	if (t->state != PATH_OFFERING || m->nonce != t->nonce)
+		return;
+	t->rtt = path_reply_rtt(ps, m);
+	t->punch.sync_delay = t->rtt / 2 + SYNC_MARGIN;
+	t->punch.answered = t->punch.answered_recent_offer =
+	    t->punch.ever_answered = true;
+	if (t->type == PEERS_PATH_NONE && (m->flags & PATH_F_NO_SESSION))
+		t->session_is_stale = true;
+	path_fill_message(ps, p, PATH_SYNC, &sync);
+	if (t->punch.is_second_turn)
+		sync.flags |= PATH_F_SECOND;
+	path_send_to_addr(ps, from, &sync);
+	path_punch_postpone(ps, p);
+	path_enter(ps, p, PATH_SYNCING);
+}
+
+static void
+recv_sync(struct peers *ps, struct peer *p, const struct path_message *m)
+{
+	struct path_punch *k = &p->path->punch;
+
+	if (!k->awaits_sync || m->nonce != k->offer_nonce ||
+	    !may_punch(ps, &k->sync_limit_until, REQUESTED_PUNCH_INTERVAL,
+		REQUESTED_PUNCH_BURST))
+		return;
+	k->awaits_sync = false;
+	k->ever_answered = true;
+	punch_for_member(ps, p);
+	k->is_second_turn = !(m->flags & PATH_F_SECOND);
+	if (k->is_second_turn)
+		k->offer_at = ps->now + SECOND_TURN_DELAY;
+	else
+		k->offer_at = MAX(k->offer_at + SECOND_TURN_DELAY,
+				  ps->now + PUNCH_BACKOFF_MIN) +
+			      ROLE_SWAP_DELAY;
+	if (k->is_second_turn && p->path->state == PATH_WAITING)
+		p->path->search_at = k->offer_at;
+	if (p->path->state == PATH_WAITING || p->path->state == PATH_UP)
+		path_enter(ps, p, p->path->state);
+}
+
+void
+path_punch_recv(struct peers *ps, struct peer *p, const struct ipport *from,
+    const struct path_message *m)
+{
+	if (m->kind == PATH_OFFER)
+		recv_offer(ps, p, from, m);
+	else if (m->kind == PATH_ANSWER)
+		recv_answer(ps, p, from, m);
+	else if (m->kind == PATH_SYNC)
+		recv_sync(ps, p, m);
+}
+
+void
+path_punch_update(struct peers *ps, struct peer *p)
+{
+	struct path_punch *k = &p->path->punch;
+	const struct outer *own = &ps->paths.outer;
+	const uint32_t later = MAX(own->from, p->want.punch_at);
+	int64_t left;
+
+	if (!ps->cfg.behind_nat || !p->want.behind_nat || own->at.ip.len == 0 ||
+	    later == k->announced_time)
+		return;
+	left = later * US_PER_S - ps->cfg.ops->wall(ps->cfg.arg);
+	k->announced_time = later;
+	k->timed_punches_left = TIMED_PUNCHES_MAX;
+	peer_schedule(ps, p, &k->timed_punch_at,
+	    left > 0 && left <= TIMED_PUNCH_AHEAD_MAX ? ps->now + left
+						      : ps->now);
+}
+
+/*
+ * Run the timed punch. An older member initiates at that time, and this end
+ * only afterwards. Of two members without a forwarder, the one with the smaller
+ * key initiates.
+ */
+void
+path_punch_tick(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct path_punch *k = &t->punch;
+	int64_t wall;
+
+	if (k->timed_punch_at > ps->now)
+		return;
+	if (t->type == PEERS_PATH_NONE &&
+	    (t->state == PATH_CHECKING || t->state == PATH_UP)) {
+		k->timed_punch_at = ps->now + TIMED_PUNCH_DELAY;
+		return;
+	}
+	wall = ps->cfg.ops->wall(ps->cfg.arg);
+	k->timed_punch_at = NEVER;
+	if (--k->timed_punches_left > 0)
+		k->timed_punch_at =
+		    ps->now - wall +
+		    ((wall + TIMED_PUNCH_GAP_MIN) / TIMED_PUNCH_PERIOD + 1) *
+			TIMED_PUNCH_PERIOD;
+	if (path_is_direct(t) || p->hold.state == HOLD_ACTIVE ||
+	    send_offer(ps, p, NULL) ||
+	    !may_punch(ps, &k->timed_limit_until, TIMED_PUNCH_INTERVAL,
+		TIMED_PUNCH_BURST))
+		return;
+	k->sync_delay = 0;
+	if (!p->want.supports_paths || !peer_goes_first(ps, p)) {
+		punch_for_member(ps, p);
+		k->sync_delay = SECOND_TURN_DELAY;
+	}
+	if (t->type == PEERS_PATH_NONE)
+		path_enter(ps, p, PATH_SYNCING);
+}

@@ -1,0 +1,369 @@
+/*
+ * The relay of a tunnel, in the gossip process. Both ends prefer the relay
+ * whose key is nearest to the XOR of their own keys. So they choose the same
+ * relay, and the pairs spread over all relays. The relay notifies the other
+ * end, which punches a hole towards it. A relay can name only a port, never an
+ * address.
+ */
+#include "wesher/gossip/peers/peers_int.h"
+
+#define RELAYS_MAX	   4 /* in one search */
+#define REQUESTS_MAX	   3 /* to each relay */
+#define PORT_TRIALS_MAX	   2
+#define NEW_MEMBER_AGE_MAX (1 * US_PER_S)
+/* A relay keeps a port for 65 s. */
+#define RENEW_INTERVAL (20 * US_PER_S)
+
+static bool
+can_relay_for(const struct peer *q, const struct peer *p)
+{
+	return q != p && q->want.relays && peer_is_reachable(q) &&
+	       !(path_is_active(q->path) &&
+		   q->path->type == PEERS_PATH_RELAYED);
+}
+
+/* Returns the relay whose key is nearest to the XOR of both ends' keys (rank
+ * 0), the second nearest (rank 1), and so on; or NULL. */
+static const struct peer *
+nearest_relay(const struct peers *ps, const struct peer *p, unsigned rank)
+{
+	uint8_t floor[WG_KEY_LEN], best[WG_KEY_LEN], d[WG_KEY_LEN];
+	const struct peer *q, *found = NULL;
+	unsigned i, k;
+
+	for (k = 0; ps->cfg.seen_relay && k <= rank; k++) {
+		found = NULL;
+		TAILQ_FOREACH (q, &ps->all, all) {
+			if (!can_relay_for(q, p))
+				continue;
+			for (i = 0; i < WG_KEY_LEN; i++)
+				d[i] = ps->cfg.self_key[i] ^ p->want.key[i] ^
+				       q->want.key[i];
+			if ((k > 0 && memcmp(d, floor, sizeof(d)) <= 0) ||
+			    (found != NULL && memcmp(d, best, sizeof(d)) >= 0))
+				continue;
+			memcpy(best, d, sizeof(d));
+			found = q;
+		}
+		if (found == NULL)
+			break;
+		memcpy(floor, best, sizeof(best));
+	}
+	return found;
+}
+
+bool
+path_relay_exists(const struct peers *ps, const struct peer *p)
+{
+	return nearest_relay(ps, p, 0) != NULL;
+}
+
+const struct peer *
+path_relay_of(const struct peers *ps, const struct peer *p)
+{
+	const struct peer *q = peer_by_key(ps, p->path->relay.port.key);
+
+	return q != NULL && q->m != NULL && q->wanted ? q : NULL;
+}
+
+static void
+fill_relay_message(const struct peers *ps, const struct peer *p,
+    const struct peer *relay, enum path_kind kind, struct path_message *m)
+{
+	path_fill_message(ps, p, kind, m);
+	memcpy(m->to, relay->want.key, WG_KEY_LEN);
+	memcpy(m->about, p->want.key, WG_KEY_LEN);
+}
+
+static void
+send_request(struct peers *ps, const struct peer *p, const struct peer *relay,
+    uint8_t flags)
+{
+	struct relay_message old = {.is_reply = false};
+	uint8_t b[RELAY_MESSAGE_LEN];
+	struct ipport at = relay->m->at;
+	struct path_message m;
+
+	if (relay->want.supports_paths) {
+		fill_relay_message(ps, p, relay, PATH_RELAY_REQUEST, &m);
+		m.flags = flags;
+		path_send(ps, relay, &m);
+		return;
+	}
+	/* An older relay knows the sender only by its address. */
+	if (peers_gossip_addr(relay->m) != NULL)
+		at.ip = relay->want.addr;
+	memcpy(old.key, p->want.key, WG_KEY_LEN);
+	ps->cfg.ops->send(ps->cfg.arg, &at, b, relay_message_put(&old, b));
+}
+
+/* A relay does not answer, so the tunnel to the relay itself may be broken. */
+static void
+verify_relay_tunnel(struct peers *ps, struct peer *relay)
+{
+	if (relay == NULL || relay->m == NULL)
+		return;
+	if (path_is_active(relay->path))
+		path_verify(ps, relay);
+	else
+		peers_member_reached_indirectly(ps, ps->now, relay->m);
+}
+
+int64_t
+path_relay_request(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct path_relay *r = &t->relay;
+	const struct peer *relay;
+
+	if (t->type != PEERS_PATH_NONE ||
+	    !(p->m->tunnel_only || p->want.supports_paths))
+		return 0;
+	if (t->steps > 0 && t->steps % REQUESTS_MAX == 0) {
+		verify_relay_tunnel(ps, peer_by_key(ps, r->asked_key));
+		r->ntried++;
+	}
+	if (r->ntried >= RELAYS_MAX ||
+	    (relay = nearest_relay(ps, p, r->ntried)) == NULL)
+		return 0;
+	memcpy(r->asked_key, relay->want.key, WG_KEY_LEN);
+	r->asked_second &= t->steps > 0;
+	send_request(ps, p, relay, 0);
+	return path_timeout(t, path_rtt(relay), 1);
+}
+
+int64_t
+path_relay_try_port(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const bool session = path_has_session(ps, p);
+	const bool waits = !session && t->relay.asked_second;
+	const int64_t rtt = 2 * t->relay.rtt;
+
+	/* Initiations that cross both fail, so the end that asked second waits. */
+	if (t->steps == 0 && waits)
+		return path_timeout(t, rtt, 2);
+	if (t->steps >= (session || waits ? PORT_TRIALS_MAX : 1))
+		return 0;
+	return path_set_endpoint(ps, p, &t->relay.port.at, 0,
+	    path_timeout(t, MAX(rtt, path_rtt(p)), 2 - session));
+}
+
+int64_t
+path_relay_pause(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const struct peer *relay = path_relay_of(ps, p);
+	struct path_message m;
+
+	if (t->steps > 0 || t->type != PEERS_PATH_RELAYED || relay == NULL ||
+	    !relay->want.supports_paths)
+		return 0;
+	fill_relay_message(ps, p, relay, PATH_RELAY_PAUSE, &m);
+	/* The pause lasts until the other end's last packet has reached the
+	 * relay. */
+	m.number =
+	    (uint16_t)(path_timeout(t, path_rtt(p) + 2 * path_rtt(relay), 1) /
+		       US_PER_MS);
+	path_send(ps, relay, &m);
+	return path_timeout(t, path_rtt(relay), 1);
+}
+
+/* Get the endpoint of a port at the relay. It is reached like the relay's own
+ * WireGuard: at the same address, or by TCP unless UDP is racing or has won. */
+static bool
+relay_endpoint(const struct peers *ps, const struct peer *relay, uint16_t port,
+    struct ipport *at)
+{
+	if ((!path_is_active(relay->path) ||
+		(relay->path->race_at == NEVER &&
+		    !path_is_direct(relay->path))) &&
+	    ps->cfg.ops->tcp_endpoint(ps->cfg.arg, relay->m, port, at))
+		return true;
+	path_gossip_addr(relay, at);
+	/* WireGuard may have roamed to the relay's other family. */
+	if (!path_is_active(relay->path) && peers_connected(relay->m) &&
+	    relay->endpoint.ip.len != at->ip.len)
+		at->ip = relay->endpoint.ip;
+	at->port = port;
+	return check_endpoint(at);
+}
+
+static bool
+use_relay_port(const struct peers *ps, struct peer *p, const struct peer *relay,
+    uint16_t port)
+{
+	struct ipport at;
+
+	if (port == 0 || !relay_endpoint(ps, relay, port, &at))
+		return false;
+	if (ipport_cmp(&p->path->relay.port.at, &at) != 0)
+		p->path->relay.former = p->path->relay.port;
+	p->path->relay.port.at = at;
+	memcpy(p->path->relay.port.key, relay->want.key, WG_KEY_LEN);
+	return true;
+}
+
+static void
+recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
+    uint16_t port, int64_t rtt)
+{
+	struct path_relay *r = &p->path->relay;
+
+	if (p->path->state != PATH_REQUESTING || p->path->steps == 0 ||
+	    memcmp(r->asked_key, relay->want.key, WG_KEY_LEN) != 0)
+		return;
+	/* The relay may not have its own tunnel to a new member yet: ask again. */
+	if (port == 0 && p->path->steps < REQUESTS_MAX &&
+	    ps->now - p->m->since < NEW_MEMBER_AGE_MAX)
+		return;
+	r->ntried++;
+	r->rtt = rtt;
+	r->refused = !use_relay_port(ps, p, relay, port);
+	path_enter(ps, p, r->refused ? PATH_REQUESTING : PATH_RELAYING);
+}
+
+static void
+recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
+    const struct ipport *from, const struct path_message *m)
+{
+	const uint16_t port = m->number;
+	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
+	struct ipport at;
+	struct path *t;
+
+	if (port == 0 || !relay_endpoint(ps, relay, port, &at) ||
+	    !path_start(ps, p, false))
+		return;
+	t = p->path;
+	path_extend_check_timeout(p, was);
+	/* This end's own request came first, and its port is being tried. */
+	if (t->state == PATH_RELAYING &&
+	    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) == 0)
+		return;
+	t->relay.noticed.at = at;
+	memcpy(t->relay.noticed.key, relay->want.key, WG_KEY_LEN);
+	/* The relay names a new port. It may have restarted and given the old
+	 * port to a different pair of members. */
+	if (t->type == PEERS_PATH_RELAYED && t->relay.port.at.port != at.port &&
+	    (m->flags & PATH_F_RENEW) &&
+	    ipaddr_eq(&from->ip, &relay->want.addr) &&
+	    path_relay_of(ps, p) == relay)
+		path_lost(ps, p);
+	/* A renewal only repeats the port in case the first notice was lost, so
+	 * it needs no punch. */
+	if (m->flags & PATH_F_RENEW)
+		return;
+	/* Punch only towards a relay that has answered, since a forged address
+	 * may belong to a third party. */
+	if ((peer_addr_is_verified(relay) || peers_connected(relay->m)) &&
+	    bucket_take(&ps->paths.reply_limit, ps->now / US_PER_MS))
+		ps->cfg.ops->punch(ps->cfg.arg, &at);
+	/* Leave the search to the member, unless both ends have asked the same
+	 * relay at once and this host has the smaller key. */
+	if (t->state != PATH_REQUESTING || t->steps == 0 ||
+	    !peer_goes_first(ps, p) ||
+	    memcmp(t->relay.asked_key, relay->want.key, WG_KEY_LEN) != 0)
+		path_yield(ps, p);
+	else
+		t->relay.asked_second = true;
+}
+
+void
+path_relay_recv(struct peers *ps, const struct peer *relay,
+    const struct ipport *from, const struct path_message *m)
+{
+	struct peer *p = peer_by_key(ps, m->about);
+
+	if (p == NULL || p == relay || p->m == NULL || !p->wanted ||
+	    !relay->want.relays)
+		return;
+	if (m->kind == PATH_RELAY_NOTICE) {
+		recv_notice(ps, p, relay, from, m);
+		peer_enqueue(ps, p);
+	}
+	if (!path_is_active(p->path) || m->nonce != p->path->nonce)
+		return;
+	if (m->kind == PATH_RELAY_REPLY)
+		recv_reply(ps, p, relay, m->number, path_reply_rtt(ps, m));
+	else if (m->kind == PATH_RELAY_PAUSED && p->path->state == PATH_PAUSING)
+		path_enter(ps, p, PATH_SWITCHING);
+}
+
+void
+peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
+    const struct member *to, uint16_t port)
+{
+	const struct peer *relay = by->udata;
+	struct peer *p = to->udata;
+
+	ps->now = now;
+	if (relay != NULL && !relay->want.supports_paths &&
+	    path_is_active(p->path))
+		recv_reply(ps, p, relay, port, path_rtt(relay));
+}
+
+/* Has an earlier run chosen the endpoint? */
+static bool
+has_adopted_endpoint(const struct peers *ps, const struct peer *p)
+{
+	return ps->cfg.adopted && p->path->changed_at == 0;
+}
+
+/* After a restart, only the address shows which member is the relay. */
+bool
+path_endpoint_is_relay(
+    struct peers *ps, struct peer *p, const struct ipport *at)
+{
+	const struct peer *q;
+	struct path_relay *r = &p->path->relay;
+	struct ipport port;
+
+	if (ipport_cmp(at, &r->noticed.at) == 0)
+		r->port = r->noticed;
+	else if (ipport_cmp(at, &r->former.at) == 0)
+		r->port = r->former;
+	if (ipport_cmp(at, &r->port.at) == 0)
+		return true;
+	if (!has_adopted_endpoint(ps, p) || !ps->cfg.seen_relay ||
+	    at->port == p->want.endpoint.port ||
+	    path_candidates_have_addr(&p->path->candidates, &at->ip))
+		return false;
+	TAILQ_FOREACH (q, &ps->all, all)
+		if (q != p && q->m != NULL && q->wanted && q->want.relays &&
+		    relay_endpoint(ps, q, at->port, &port) &&
+		    ipport_cmp(&port, at) == 0)
+			return use_relay_port(ps, p, q, at->port);
+	return false;
+}
+
+void
+path_relay_restarted(struct peers *ps, const struct peer *relay)
+{
+	struct peer *p;
+
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (path_is_active(p->path) &&
+		    p->path->type == PEERS_PATH_RELAYED &&
+		    path_relay_of(ps, p) == relay)
+			path_verify(ps, p);
+}
+
+void
+path_relay_tick(struct peers *ps, struct peer *p)
+{
+	struct path_relay *r = &p->path->relay;
+	const struct peer *relay;
+
+	if (r->renew_at > ps->now)
+		return;
+	r->renew_at = NEVER;
+	if (p->path->type != PEERS_PATH_RELAYED)
+		return;
+	r->renew_at = ps->now + RENEW_INTERVAL;
+	if ((relay = path_relay_of(ps, p)) != NULL &&
+	    relay->m->state < MEMBER_DEAD)
+		send_request(ps, p, relay, PATH_F_RENEW);
+	else
+		path_verify(ps, p);
+}

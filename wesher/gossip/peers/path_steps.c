@@ -1,0 +1,332 @@
+/*
+ * What a path does in each of its states, and which state follows. path.c has
+ * the events that interrupt this order.
+ *
+ * A step is called when its state begins, and again after the time that it
+ * returns. It returns 0 when the state has nothing more to do.
+ */
+#include "common/log.h"
+#include "wesher/gossip/peers/peers_int.h"
+
+/* With a session, each candidate is the endpoint for this long. */
+#define TRIAL_DURATION (10 * US_PER_MS)
+
+#define SEARCH_INTERVAL_MIN	   (1 * US_PER_S)
+#define SEARCH_INTERVAL_MAX	   (15 * US_PER_S)
+#define SEARCHES_BEFORE_SILENCE	   2
+#define PING_REQUIRED_SEARCHES_MAX 3
+/* A silent session is kept this long, since the outage may pass. */
+#define SILENT_SESSION_TIMEOUT (60 * US_PER_S)
+/* The counters are read soon after a tunnel has come up. */
+#define COUNTERS_DELAY (100 * US_PER_MS)
+#define CHECK_PINGS    4
+/* WireGuard answers received packets after 10 s (passive keepalive). */
+#define KEEPALIVE_WAIT_PINGS 12
+#define ENDPOINT_QUERIES_MAX 8
+
+static int64_t
+step_up(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->session_is_stale && t->type != PEERS_PATH_NONE) {
+		path_verify(ps, p);
+		return 0;
+	}
+	/* Only a publicly reachable member can report this host's public
+	 * endpoint. */
+	if (ps->cfg.behind_nat && !ps->paths.was_observed &&
+	    !p->want.behind_nat && t->type != PEERS_PATH_TCP &&
+	    t->steps < ENDPOINT_QUERIES_MAX) {
+		if (!path_can_ping(ps, p))
+			ps->cfg.ops->announce(ps->cfg.arg, p->m);
+		else if (t->steps > 0)
+			path_send_ping(ps, p, 0);
+		return path_timeout(t, path_rtt(p), 1);
+	}
+	if (!path_uses_relay_or_tcp(p))
+		return NEVER;
+	if (t->punch.offer_at > ps->now)
+		return t->punch.offer_at - ps->now;
+	/* Wait until the endpoint was read, since the type of the path may be
+	 * outdated. A trial without a session would break the working path. */
+	return t->watch.endpoint_was_read && path_has_session(ps, p)
+		   ? 0
+		   : COUNTERS_DELAY;
+}
+
+static int64_t
+step_checking(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const int64_t rtt = path_rtt(p);
+
+	/* The connections of an earlier run have ended with it. */
+	if (ps->cfg.adopted && t->type == PEERS_PATH_NONE &&
+	    ipaddr_is_loopback(&p->endpoint.ip))
+		return 0;
+	if (p->handshake != 0 && t->waits_for_keepalive &&
+	    t->steps < KEEPALIVE_WAIT_PINGS) {
+		path_send_ping(ps, p, 0);
+		return US_PER_S;
+	}
+	if (p->handshake != 0 && t->steps < CHECK_PINGS) {
+		if (t->steps == CHECK_PINGS - 1)
+			path_watch_stalled(ps, p);
+		path_send_ping(ps, p, 0);
+		return REPLY_TIMEOUT_MARGIN +
+		       (t->steps + 1 < CHECK_PINGS ? rtt / 4 : rtt + rtt / 2);
+	}
+	if (t->type != PEERS_PATH_NONE)
+		path_set_type(ps, p, PEERS_PATH_NONE);
+	return 0;
+}
+
+static int64_t
+step_waiting(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	/* A search would change the counters that hold_down.c reads. */
+	if (p->hold.state == HOLD_ACTIVE)
+		return SEARCH_INTERVAL_MIN;
+	return t->search_at > ps->now ? t->search_at - ps->now : 0;
+}
+
+static int64_t
+step_greeting(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->steps > 0)
+		return 0;
+	t->relay.ntried = 0;
+	if (t->type != PEERS_PATH_NONE)
+		return 0;
+	/* Report the loss also if the member is suspect: a path that works in
+	 * only one direction makes each search seem to succeed. */
+	if (t->failed_searches > 0 || t->session_is_stale ||
+	    p->m->state == MEMBER_SUSPECT ||
+	    (p->want.behind_nat && !ps->cfg.behind_nat))
+		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->failed_searches <= 1);
+	if (!ps->cfg.behind_nat || p->want.behind_nat)
+		return 0;
+	path_tcp_start_race(ps, p);
+	if (p->m->answered || t->failed_searches < UNANSWERED_SEARCHES_MAX)
+		ps->cfg.ops->announce(ps->cfg.arg, p->m);
+	return peer_addr_is_verified(p) ? PEER_SETUP_DELAY
+					: path_timeout(t, path_rtt(p), 1);
+}
+
+/*
+ * Try the next selected candidate. With a session, the candidates are pinged in
+ * quick succession, and their replies are awaited together.
+ */
+static int64_t
+try_next_candidate(struct peers *ps, struct peer *p, bool awaits_replies)
+{
+	struct path *t = p->path;
+	const struct path_candidate *c = path_candidates_next(&t->candidates);
+	const bool session = path_has_session(ps, p);
+
+	if (c != NULL)
+		return path_set_endpoint(ps, p, &c->at, c->tag,
+		    session ? TRIAL_DURATION : path_timeout(t, path_rtt(p), 2));
+	if (!session || t->tag == 0)
+		return 0;
+	path_restore_endpoint(ps, p);
+	t->tag = 0;
+	return awaits_replies ? path_timeout(t, path_rtt(p), 1) : 0;
+}
+
+static int64_t
+step_dialing(struct peers *ps, struct peer *p)
+{
+	if (p->path->steps == 0)
+		path_candidates_select(ps, p, SELECT_WITHOUT_PUNCH);
+	return try_next_candidate(ps, p, !p->want.behind_nat);
+}
+
+static int64_t
+step_syncing(struct peers *ps, struct peer *p)
+{
+	(void)ps;
+	return p->path->steps == 0 ? p->path->punch.sync_delay : 0;
+}
+
+static int64_t
+step_punching(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	int64_t wait;
+
+	if (t->steps == 0) {
+		t->punch.repeated = false;
+		path_candidates_select(ps, p, SELECT_ALL);
+		path_punch_selected(ps, p);
+	}
+	if ((wait = try_next_candidate(ps, p, true)) != 0 || t->punch.repeated)
+		return wait;
+	/* Repeat, since the first packets may have come before the other end
+	 * had punched. */
+	t->punch.repeated = true;
+	path_candidates_select(
+	    ps, p, path_has_session(ps, p) ? SELECT_ALL : SELECT_BEST);
+	return try_next_candidate(ps, p, true);
+}
+
+/*
+ * Does the member answer offers, but no WireGuard packets? A different host
+ * behind its NAT router may have taken the forwarded port for traffic to this
+ * host. Each packet renews that NAT mapping, so this host must stop sending
+ * until it expires.
+ */
+static bool
+must_stay_silent(const struct path *t)
+{
+	return t->punch.answered &&
+	       t->failed_searches >= SEARCHES_BEFORE_SILENCE;
+}
+
+/* Choose the endpoint for the time between two searches. WireGuard keeps
+ * sending there, which towards a NAT router would spoil the next punch. */
+static void
+set_idle_endpoint(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct ipport at = {.port = 0};
+
+	if (!p->want.behind_nat && peer_addr_is_verified(p) &&
+	    !must_stay_silent(t)) {
+		path_gossip_addr(p, &at);
+		at.port = p->want.endpoint.port;
+	} else if (path_has_session(ps, p) && !t->punch.answered &&
+		   ps->now - t->lost_at < SILENT_SESSION_TIMEOUT) {
+		at = t->good_endpoint;
+	}
+	if (ipport_cmp(&at, &t->endpoint) != 0 ||
+	    (at.ip.len == 0 &&
+		(t->good_endpoint.ip.len != 0 || t->has_old_endpoint)))
+		(void)path_set_endpoint(ps, p, &at, 0, 0);
+	if (at.ip.len == 0)
+		t->good_endpoint = at;
+}
+
+static int64_t
+step_failed(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const int64_t wait = earlier(SEARCH_INTERVAL_MAX,
+	    SEARCH_INTERVAL_MIN << MIN(t->failed_searches, 4));
+
+	if (t->type != PEERS_PATH_NONE) {
+		if (t->punch.offer_at <= ps->now)
+			path_punch_postpone(ps, p);
+		/* This host may have offered an outdated endpoint. */
+		if (p->m->tunnel_only)
+			ps->cfg.ops->lost(ps->cfg.arg, p->m, false);
+		path_restore_endpoint(ps, p);
+		path_up(ps, p);
+		/* A trial that passed in one direction may have made the other
+		 * end roam. A ping brings it back. */
+		if (t->endpoint_pending)
+			t->ping_wait = COUNTERS_DELAY;
+		else
+			path_send_ping(ps, p, 0);
+		return 0;
+	}
+	set_idle_endpoint(ps, p);
+	tunnel_report_outage(ps, p);
+	/* The jitter keeps the searches of both ends apart. */
+	t->search_at = ps->now + wait / 2 +
+		       ps->cfg.ops->random(ps->cfg.arg) % wait;
+	if (t->punch.offer_at > ps->now)
+		t->search_at = must_stay_silent(t) && !p->want.behind_nat
+				   ? t->punch.offer_at
+				   : earlier(t->search_at, t->punch.offer_at);
+	t->failed_searches++;
+	t->yields = 0;
+	/* A firewall in the overlay may have begun to drop pings. */
+	t->needs_ping_reply &= t->failed_searches < PING_REQUIRED_SEARCHES_MAX;
+	t->punch.answered_recent_offer = t->punch.answered;
+	t->punch.answered = false;
+	return 0;
+}
+
+/*
+ * Confirm a better endpoint. If the tunnel is idle, both ends roam to it in
+ * this step and lose no packet. A packet from the relay may have diverted the
+ * first ping through the relay, so only a second reply counts.
+ */
+static int64_t
+step_settling(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->steps == 0) {
+		t->confirmed = false;
+		return path_set_endpoint(ps, p, &t->candidates.switch_to,
+		    path_candidates_try(
+			&t->candidates, &t->candidates.switch_to),
+		    path_timeout(t, path_rtt(p), 1));
+	}
+	if (!t->confirmed && t->tag != 0)
+		path_enter(ps, p, PATH_FAILED);
+	return 0;
+}
+
+static int64_t
+step_switching(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->steps > 0)
+		return 0;
+	return path_set_endpoint(ps, p, &t->candidates.switch_to,
+	    path_candidates_try(&t->candidates, &t->candidates.switch_to),
+	    path_timeout(t, path_rtt(p), 1));
+}
+
+static const struct {
+	const char *name;
+	int64_t (*step)(struct peers *ps, struct peer *p);
+	enum path_state next; /* when the step has returned 0 */
+} states[PATH_STATES] = {
+    [PATH_OFF] = {"off", NULL, PATH_OFF},
+    [PATH_UP] = {"up", step_up, PATH_GREETING},
+    [PATH_CHECKING] = {"checking", step_checking, PATH_WAITING},
+    [PATH_WAITING] = {"waiting", step_waiting, PATH_GREETING},
+    [PATH_GREETING] = {"greeting", step_greeting, PATH_DIALING},
+    [PATH_DIALING] = {"dialing", step_dialing, PATH_REQUESTING},
+    [PATH_REQUESTING] = {"requesting", path_relay_request, PATH_OFFERING},
+    [PATH_RELAYING] = {"relaying", path_relay_try_port, PATH_REQUESTING},
+    [PATH_OFFERING] = {"offering", path_punch_offer, PATH_CONNECTING},
+    [PATH_SYNCING] = {"syncing", step_syncing, PATH_PUNCHING},
+    [PATH_PUNCHING] = {"punching", step_punching, PATH_CONNECTING},
+    [PATH_CONNECTING] = {"connecting", path_tcp_connect, PATH_FAILED},
+    [PATH_FAILED] = {"failed", step_failed, PATH_WAITING},
+    [PATH_SETTLING] = {"settling", step_settling, PATH_PAUSING},
+    [PATH_PAUSING] = {"pausing", path_relay_pause, PATH_SWITCHING},
+    [PATH_SWITCHING] = {"switching", step_switching, PATH_FAILED},
+};
+
+void
+path_run_steps(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	enum path_state was;
+	int64_t wait;
+
+	do {
+		was = t->state;
+		wait = states[was].step(ps, p);
+		if (wait == 0 && t->state == was)
+			path_enter(ps, p, states[was].next);
+	} while (wait == 0);
+	if (t->logged_state != t->state)
+		log_debug("path to %s: %s -> %s", p->name,
+		    states[t->logged_state].name, states[t->state].name);
+	t->logged_state = t->state;
+	t->steps++;
+	path_schedule(ps, p, wait);
+}

@@ -1,0 +1,144 @@
+/*
+ * When a tunnel uses the TCP fallback, in the gossip process. TCP is the last
+ * step of a search. If UDP may be blocked, the connection is opened at the start
+ * of the search, and races against UDP. Opening takes two round trips and an
+ * answer by UDP only one, so UDP wins wherever it works.
+ */
+#include "wesher/gossip/peers/peers_int.h"
+
+/* UDP has at least this long to answer. A refused connection is repeated at
+ * the same interval, since the relay may be restarting. */
+#define RACE_INTERVAL	(150 * US_PER_MS)
+#define RACE_ROUNDS_MAX 10
+/* A trial of UDP loses packets, so it waits for the requests to the relay. */
+#define FIRST_TRIAL_DELAY (1 * US_PER_S)
+
+static bool
+get_endpoint(const struct peers *ps, const struct peer *p, struct ipport *at)
+{
+	return ps->cfg.ops->tcp_endpoint(
+	    ps->cfg.arg, p->m, p->want.endpoint.port, at);
+}
+
+static bool
+udp_has_answered(const struct peers *ps, const struct peer *p)
+{
+	return ps->paths.was_observed || member_rtt(p->m) != -1;
+}
+
+/* WireGuard's endpoint remembers that TCP has worked. Otherwise a host races only to
+ * the relays that it has joined and to one more, whatever the size of the mesh. */
+static bool
+is_worth_a_race(const struct peers *ps, const struct peer *p)
+{
+	return ipaddr_is_loopback(&p->endpoint.ip) ||
+	       (!udp_has_answered(ps, p) &&
+		   (peer_addr_is_verified(p) || !ps->paths.has_raced));
+}
+
+void
+path_tcp_start_race(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct ipport at;
+
+	if (!p->want.accepts_tcp || t->failed_searches > 0 ||
+	    !is_worth_a_race(ps, p) || get_endpoint(ps, p, &at))
+		return;
+	ps->paths.has_raced = true;
+	t->race_rounds = 0;
+	peer_schedule(ps, p, &t->race_at, ps->now);
+}
+
+void
+path_tcp_cancel_race(struct peers *ps, struct peer *p)
+{
+	if (p->path->race_at != NEVER)
+		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+	p->path->race_at = NEVER;
+}
+
+void
+path_tcp_tick(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct ipport at;
+
+	if (t->race_at > ps->now)
+		return;
+	t->race_at = ps->now + RACE_INTERVAL;
+	if (t->state == PATH_CONNECTING)
+		return;
+	if (get_endpoint(ps, p, &at)) {
+		path_enter(ps, p, PATH_CONNECTING);
+		/* The race lasts until that step: the counters may still show a handshake by UDP. */
+		t->needs_counters = true;
+		t->counters_due = ps->now;
+	} else if (t->race_rounds++ < RACE_ROUNDS_MAX &&
+		   path_nth_gossip_addr(p, 0, &at)) {
+		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
+	} else {
+		path_tcp_cancel_race(ps, p);
+	}
+}
+
+/*
+ * Try the TCP fallback to a member that is a relay. Connecting to the member
+ * itself is better than reaching it over TCP through a different relay, and
+ * lets it relay for this host too.
+ */
+int64_t
+path_tcp_connect(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const bool improves = t->type == PEERS_PATH_RELAYED &&
+			      ipaddr_is_loopback(&t->good_endpoint.ip);
+	const int64_t timeout = path_timeout(t, path_rtt(p), 3);
+	struct ipport at;
+
+	t->race_at = NEVER;
+	if (!p->want.accepts_tcp || (t->type != PEERS_PATH_NONE && !improves))
+		return 0;
+	if (!get_endpoint(ps, p, &at)) {
+		if (t->steps > 0)
+			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+		if (!(improves || peer_addr_is_verified(p) ||
+			t->punch.answered_recent_offer ||
+			t->failed_searches < UNANSWERED_SEARCHES_MAX) ||
+		    !path_nth_gossip_addr(p, t->steps, &at))
+			return 0;
+		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
+		return timeout;
+	}
+	if (improves) {
+		path_switch(ps, p, &at);
+		return 0;
+	}
+	/* Other tunnels wait for this one, and the counters show its handshake a round trip before the ping does. */
+	liveness_poll_in(ps, 2 * COUNTERS_AGE_MAX);
+	t->punch.offer_at = MAX(t->punch.offer_at, ps->now + FIRST_TRIAL_DELAY);
+	if (t->steps == 0 || ipport_cmp(&t->endpoint, &at) != 0)
+		return path_set_endpoint(ps, p, &at, 0, timeout);
+	ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+	return 0;
+}
+
+void
+peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay)
+{
+	struct peer *p = relay->udata;
+	struct ipport at;
+
+	ps->now = now;
+	if (p == NULL || !path_is_active(p->path))
+		return;
+	if (p->path->state == PATH_CONNECTING && !p->path->endpoint_pending)
+		path_schedule(ps, p, 0);
+	else if (p->path->race_at != NEVER && p->path->race_rounds > 1 &&
+		 get_endpoint(ps, p, &at))
+		peer_schedule(ps, p, &p->path->race_at, ps->now);
+	else if (p->path->type == PEERS_PATH_TCP && ps->cfg.behind_nat)
+		path_lost(ps, p); /* it has no accepted connection to check */
+	else if (p->path->type == PEERS_PATH_TCP)
+		path_verify(ps, p);
+}

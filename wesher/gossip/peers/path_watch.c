@@ -1,0 +1,341 @@
+/*
+ * What the counters mean for a path, in the gossip process. They show that a
+ * search has succeeded, which path a tunnel takes, and when it falls silent.
+ * One-way traffic is silent too, so silence only starts a check.
+ */
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/peers/peers_int.h"
+
+/* A stream begins with traffic in each reading at this interval. */
+#define POLL_INTERVAL_STREAM (150 * US_PER_MS)
+#define STREAM_DURATION_MIN  (1500 * US_PER_MS)
+#define STREAM_PAUSE_MAX     (500 * US_PER_MS)
+#define POLL_INTERVAL_BUSY   (1 * US_PER_S)
+#define POLL_INTERVAL_IDLE   (5 * US_PER_S)
+/* Each reading lists all peers, so a large table is read less often. */
+#define INTERVAL_PER_PEER (5 * US_PER_MS)
+#define PATH_STABLE_AFTER (3 * US_PER_S)
+#define SILENCE_MAX	  (950 * US_PER_MS)
+/* Keepalives hold NAT mappings open, so one must arrive within this time. */
+#define KEEPALIVE_TIMEOUT (40 * US_PER_S)
+
+void
+path_watch_reset(struct peers *ps, struct peer *p)
+{
+	p->path->session_is_stale = false;
+	p->path->watch = (struct path_watch){
+	    .since = ps->now, .stream_since = NEVER};
+	p->path->counters_due = MAX(p->path->counters_due, ps->now);
+	liveness_poll_in(ps, POLL_INTERVAL_BUSY);
+}
+
+void
+path_watch_new_baseline(struct peers *ps, struct peer *p)
+{
+	p->path->watch.since = ps->now;
+	liveness_poll_in(ps, 0);
+}
+
+/* Has the direct path lasted? A trial of the other end may move the endpoint
+ * for a moment, and may work in one direction only. */
+static bool
+is_stable_direct(const struct peers *ps, const struct path *t)
+{
+	return path_is_direct(t) &&
+	       ps->now - t->changed_at >= PATH_STABLE_AFTER;
+}
+
+void
+path_set_type(struct peers *ps, struct peer *p, enum peers_path type)
+{
+	struct path *t = p->path;
+
+	if (type == PEERS_PATH_NONE)
+		t->lost_at = ps->now;
+	if (type == PEERS_PATH_RELAYED && t->relay.renew_at == NEVER)
+		peer_schedule(ps, p, &t->relay.renew_at, ps->now);
+	if (type == PEERS_PATH_RELAYED && path_is_direct(t))
+		t->rtt = 0;
+	if (is_stable_direct(ps, t)) {
+		t->punch.failed_rounds = 0;
+		t->punch.offer_at = ps->now;
+	}
+	/* The path came up without a ping reply, so it worked in one direction
+	 * only. */
+	if (type == PEERS_PATH_NONE)
+		t->needs_ping_reply = t->pings_pass && !t->got_ping_reply &&
+				      t->state == PATH_CHECKING;
+	t->got_ping_reply &= type != PEERS_PATH_NONE;
+	t->type = type;
+	t->changed_at = ps->now;
+	tunnel_report_path(ps, p);
+}
+
+static enum peers_path
+path_type_at(struct peers *ps, struct peer *p, const struct ipport *at)
+{
+	if (path_endpoint_is_relay(ps, p, at))
+		return PEERS_PATH_RELAYED;
+	if (ipaddr_is_loopback(&at->ip))
+		return PEERS_PATH_TCP;
+	if (!p->want.behind_nat && !ipaddr_is_private(&at->ip) &&
+	    ipaddr_eq(&at->ip, &p->want.endpoint.ip))
+		return PEERS_PATH_DIRECT;
+	return path_candidates_is_local(ps, p, &at->ip) ? PEERS_PATH_LAN
+							: PEERS_PATH_DIRECT;
+}
+
+/* Tell the member at which endpoint this host sees it, since the member cannot
+ * see its own NAT mapping. */
+static void
+report_endpoint(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const struct ipport at = {p->want.addr, p->m->at.port};
+	struct path_message m;
+
+	if (!path_is_direct(t) || !path_can_ping(ps, p) ||
+	    ipport_cmp(&t->watch.reported, &t->good_endpoint) == 0 ||
+	    (p->want.behind_nat ? ps->cfg.behind_nat
+				: !path_bypasses_announced_addr(p)))
+		return;
+	t->watch.reported = t->good_endpoint;
+	path_fill_message(ps, p, PATH_OBSERVED, &m);
+	m.endpoints = (struct endpoints){1, {{t->good_endpoint, true}}};
+	path_send_to_addr(ps, &at, &m);
+}
+
+/*
+ * The path to a relay has changed, and its ports are reached by that path. So
+ * check the tunnels that it relays. If the relay is reached by TCP, restart the
+ * searches too, since they wait for UDP in vain.
+ */
+static void
+relay_path_changed(struct peers *ps, const struct peer *relay)
+{
+	const bool tcp = ipaddr_is_loopback(&relay->endpoint.ip);
+	const struct path *t;
+	struct peer *p;
+
+	TAILQ_FOREACH (p, &ps->all, all) {
+		if (!path_is_active(t = p->path) || p == relay)
+			continue;
+		if (tcp && t->type == PEERS_PATH_NONE &&
+		    t->state != PATH_RELAYING && t->state != PATH_CONNECTING)
+			path_lost(ps, p);
+		if (t->type != PEERS_PATH_RELAYED ||
+		    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) != 0)
+			continue;
+		if (!tcp && ipaddr_is_loopback(&t->good_endpoint.ip))
+			path_punch_reset(ps, p);
+		if (ipaddr_is_loopback(&t->good_endpoint.ip) &&
+		    (!tcp || !ipaddr_eq(&relay->endpoint.ip,
+				 &relay->path->good_endpoint.ip)))
+			path_lost(ps, p);
+		else
+			path_verify(ps, p);
+	}
+}
+
+/* Update the path of a working tunnel from the endpoint that the kernel
+ * reports. */
+static void
+follow_endpoint(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const enum peers_path type = path_type_at(ps, p, &p->endpoint);
+	const bool changed = type != t->type ||
+			     ipport_cmp(&t->good_endpoint, &p->endpoint) != 0;
+
+	if (changed && p->want.relays)
+		relay_path_changed(ps, p);
+	t->good_endpoint = p->endpoint;
+	t->watch.endpoint_was_read = true;
+	path_candidates_worked(&t->candidates, &t->good_endpoint);
+	if (!ipaddr_is_loopback(&t->good_endpoint.ip) && p->want.accepts_tcp &&
+	    !changed && ps->now - t->changed_at >= PATH_STABLE_AFTER)
+		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+	if (!path_is_needed(ps, p) &&
+	    ipport_cmp(&t->good_endpoint, &p->want.endpoint) == 0) {
+		if (t->type != PEERS_PATH_DIRECT)
+			path_set_type(ps, p, PEERS_PATH_DIRECT);
+		if (p->want.accepts_tcp)
+			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+		path_stop(p);
+	} else if (changed) {
+		path_set_type(ps, p, type);
+		path_enter(ps, p, PATH_UP);
+		/* Gossip measures the round trip again. Until then, timeouts
+		 * need an estimate. */
+		if (t->rtt == 0 && member_rtt(p->m) != -1)
+			t->rtt = member_rtt(p->m);
+		ps->cfg.ops->roamed(ps->cfg.arg, p->m);
+	}
+	if (path_is_active(t))
+		report_endpoint(ps, p);
+	peer_enqueue(ps, p); /* the keepalive may have changed */
+}
+
+void
+path_watch_up(struct peers *ps, struct peer *p)
+{
+	struct path_watch *w = &p->path->watch;
+
+	w->since = w->up_at = w->busy_since = ps->now;
+	w->endpoint_was_read = false;
+	liveness_poll_in(ps, COUNTERS_AGE_MAX);
+}
+
+/* Has the expected traffic or keepalive failed to arrive? */
+static bool
+is_silent(const struct peers *ps, const struct peer *p)
+{
+	const struct path_watch *w = &p->path->watch;
+	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
+	const int64_t quiet = ps->now - heard_at;
+
+	if (p->live.sent_at > heard_at || p->handshake == 0 ||
+	    p->live.traffic_at - POLL_INTERVAL_BUSY * 3 / 2 > w->busy_since)
+		return quiet > SILENCE_MAX;
+	return quiet > KEEPALIVE_TIMEOUT &&
+	       (p->want.behind_nat || p->path->type == PEERS_PATH_RELAYED);
+}
+
+static bool
+is_cut_off(const struct peers *ps, const struct peer *p)
+{
+	return p->want.behind_nat && p->path->type == PEERS_PATH_DIRECT &&
+	       p->path->watch.stalled_at > p->live.received_at &&
+	       ps->now - MIN(ps->paths.readdressed_at,
+			     p->path->watch.stalled_at) <
+		   POLL_INTERVAL_BUSY;
+}
+
+/* Any reachable member answers a ping from a new endpoint with a report. */
+void
+path_watch_stalled(struct peers *ps, struct peer *p)
+{
+	struct peer *q;
+
+	p->path->watch.stalled_at = ps->now;
+	if (!ps->cfg.behind_nat || !p->want.behind_nat ||
+	    ps->now - ps->paths.asked_endpoint_at < POLL_INTERVAL_BUSY)
+		return;
+	ps->paths.asked_endpoint_at = ps->now;
+	if (p->path->type == PEERS_PATH_RELAYED)
+		q = peer_by_key(ps, p->path->relay.port.key);
+	else
+		TAILQ_FOREACH (q, &ps->all, all)
+			if (peer_is_reachable(q) && q->path != NULL &&
+			    q->path->type == PEERS_PATH_DIRECT &&
+			    q->endpoint.ip.len == p->endpoint.ip.len)
+				break;
+	if (q != NULL && peer_is_reachable(q) && path_is_active(q->path))
+		path_send_ping(ps, q, 0);
+}
+
+/* Unless pings are known to pass, the only answer may be a keepalive. */
+static void
+check_silence(struct peers *ps, struct peer *p)
+{
+	path_enter(ps, p, PATH_CHECKING);
+	p->path->waits_for_keepalive = !p->path->pings_pass;
+}
+
+/*
+ * Follow a stream closely, so that the tunnel can leave for a relay as soon as
+ * its NAT router has a new address. A pause alone is no reason to leave, and
+ * neither is a member's report alone. Returns true while the stream lasts.
+ */
+static bool
+watch_stream(struct peers *ps, struct peer *p)
+{
+	struct path_watch *w = &p->path->watch;
+	const int64_t pause = ps->now - p->live.traffic_at;
+
+	if (pause < POLL_INTERVAL_STREAM)
+		w->stream_since = earlier(w->stream_since, ps->now);
+	else if (pause > STREAM_PAUSE_MAX ||
+		 w->stream_since > p->live.traffic_at - STREAM_DURATION_MIN)
+		w->stream_since = NEVER;
+	else
+		path_watch_stalled(ps, p);
+	return p->live.traffic_at > w->stream_since &&
+	       p->path->type != PEERS_PATH_LAN;
+}
+
+/* A check of an idle tunnel would cost more than its other traffic. So first wait a round
+ * trip for the answer to what was sent, or to a single ping. */
+static bool
+awaits_answer(struct peers *ps, struct peer *p)
+{
+	struct path_watch *w = &p->path->watch;
+	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
+
+	if (p->handshake == 0 || ps->now - MAX(p->live.traffic_at, w->up_at) <
+				     2 * POLL_INTERVAL_BUSY)
+		return false;
+	if (w->silent_at <= heard_at) {
+		w->silent_at = ps->now;
+		if (p->live.sent_at <= heard_at)
+			path_send_ping(ps, p, 0);
+	}
+	return ps->now - w->silent_at < path_timeout(p->path, path_rtt(p), 1);
+}
+
+/* Returns the time until the tunnel needs the next reading. */
+static int64_t
+watch_working_path(struct peers *ps, struct peer *p)
+{
+	struct path_watch *w = &p->path->watch;
+	const int64_t used_at = MAX(p->live.traffic_at, p->live.sent_at);
+
+	if (is_silent(ps, p) && awaits_answer(ps, p))
+		return path_timeout(p->path, path_rtt(p), 1);
+	if (ps->now - p->live.traffic_at > SILENCE_MAX && !is_silent(ps, p))
+		w->busy_since = NEVER;
+	else if (w->busy_since == NEVER)
+		w->busy_since = ps->now;
+	if (is_silent(ps, p))
+		check_silence(ps, p);
+	else if (p->handshake != 0)
+		follow_endpoint(ps, p);
+	return p->handshake == 0 || ps->now - used_at <= SILENCE_MAX
+		   ? POLL_INTERVAL_BUSY
+		   : POLL_INTERVAL_IDLE;
+}
+
+void
+path_watch_counters_read(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const bool received = p->live.received_after >= t->watch.since &&
+			      p->handshake != 0;
+	int64_t wait = POLL_INTERVAL_BUSY;
+
+	if (t->needs_counters && t->counters_due <= ps->req.stats_at)
+		peer_schedule(ps, p, &t->step_at, ps->now);
+	if (!p->applied)
+		return;
+	if (p->has_stat && !t->endpoint_pending &&
+	    ps->req.stats_at >= t->watch.since) {
+		t->watch.since = ps->req.stats_at;
+		if (received && path_is_searching(t))
+			path_traffic_received(ps, p);
+		else if (t->state == PATH_UP)
+			wait = watch_working_path(ps, p);
+		else if (t->state == PATH_WAITING)
+			wait = POLL_INTERVAL_IDLE;
+		else if (t->state == PATH_CONNECTING &&
+			 ipaddr_is_loopback(&t->endpoint.ip))
+			wait = 2 * COUNTERS_AGE_MAX;
+		if (watch_stream(ps, p))
+			wait = POLL_INTERVAL_STREAM;
+		if (is_cut_off(ps, p))
+			path_lost(ps, p);
+	} else if (t->state == PATH_UP && p->has_stat) {
+		liveness_poll_in(ps, COUNTERS_AGE_MAX);
+	}
+	liveness_poll_in(ps, MAX(wait, ps->n * INTERVAL_PER_PEER));
+}

@@ -1,0 +1,320 @@
+/*
+ * Which hosts are admitted and which are expelled, for `wesher members` and the
+ * status: see JSON in wesher(8). Names may be hostile, so they go through
+ * json_text().
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "wesher/gossip/report/report_int.h"
+
+static json_t *
+base64_of(const void *p, size_t len)
+{
+	char text[BASE64_SIZE(sizeof(struct identity))];
+
+	return json_string(
+	    sodium_bin2base64(text, sizeof(text), p, len, BASE64));
+}
+
+static json_t *
+ticket_id_json(uint64_t id)
+{
+	char text[TICKET_ID_TEXT];
+
+	return json_string(ticket_id_str(id, text));
+}
+
+static json_t *
+admin_keys(const struct trust *trust)
+{
+	json_t *keys = json_array();
+	uint32_t i;
+
+	for (i = 0; i < trust->admins.n; i++)
+		json_array_append_new(
+		    keys, base64_of(trust->admins.key[i], ADMIN_KEY_LEN));
+	return keys;
+}
+
+static json_t *
+mesh_id(const struct trust *trust)
+{
+	char text[2 * MESH_ID_SHOWN + 1];
+
+	if (trust->admins.n == 0)
+		return json_null();
+	return json_string(
+	    sodium_bin2hex(text, sizeof(text), trust->mesh->id, MESH_ID_SHOWN));
+}
+
+/* Are version 1 signatures, which name no mesh, still accepted? A new mesh has
+ * none. */
+static bool
+has_v1_signatures(const struct trust *trust)
+{
+	return trust->admins.n > 0 && !trust->mesh->v1_ended &&
+	       trust->state->admission.time != 0;
+}
+
+static size_t
+count_expelled(const struct trust *trust)
+{
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_hosts *old = &trust->state->expelled;
+	size_t i, n = 0;
+
+	for (i = 0; i < old->n; i++)
+		n += !old->v[i].is_foreign;
+	for (i = 0; i < s->n; i++)
+		n += s->v[i]->sig.kind == RECORD_EXPULSION &&
+		     expelled_at(old, s->v[i]->name, strlen(s->v[i]->name)) ==
+			 0;
+	return n;
+}
+
+/* Lists the hosts that joined with a ticket and whose name gives them no rights
+ * in wesher-priv. */
+static json_t *
+names_without_rights(const struct trust *trust)
+{
+	json_t *names = json_array();
+	const struct member *mb;
+	unsigned i;
+
+	for (i = 0; trust->self->swim != NULL &&
+		    i < swim_members(trust->self->swim)->n;
+	     i++)
+		if (names_is_denied_rights(
+			trust, mb = swim_members(trust->self->swim)->list[i]))
+			json_array_append_new(names, json_text(mb->name));
+	return names;
+}
+
+json_t *
+report_admission(const struct mesh *m)
+{
+	static const char *const modes[] = {[ADMISSION_OFF] = "off",
+	    [ADMISSION_WARN] = "warn",
+	    [ADMISSION_REQUIRE] = "require"};
+	const struct trust *trust = &m->trust;
+	const enum admission_status s = admit_own_status(trust);
+
+	/* clang-format off */
+	return json_pack("{s:s, s:b, s:s?, s:o, s:I, s:o, s:o, s:b, s:o}",
+	    "mode", modes[m->conf->admission],
+	    "admitted", s == HOST_ADMITTED,
+	    "why", s == HOST_ADMITTED ? NULL : admit_own_reason(trust, s),
+	    "keys", admin_keys(trust),
+	    "expelled", (json_int_t)count_expelled(trust),
+	    "identity", trust->admins.n > 0 ?
+		base64_of(&m->self.id, sizeof(m->self.id)) : json_null(),
+	    "mesh", mesh_id(trust),
+	    "old_format", has_v1_signatures(trust),
+	    "name_taken", names_without_rights(trust));
+	/* clang-format on */
+}
+
+struct listing {
+	const struct trust *trust;
+	const struct routes *routes;
+	json_t *members; /* an object, by name */
+};
+
+static const char *
+admission_mode_name(const struct known_host *h)
+{
+	if (h->member == NULL || h->knows_only_v1)
+		return NULL;
+	if (!(h->caps & META_ADMITS))
+		return "off";
+	return h->caps & META_REQUIRES ? "require" : "warn";
+}
+
+static const char *
+host_state_name(const struct listing *l, const struct known_host *h)
+{
+	if (h->is_alive)
+		return "alive";
+	if (devices_find(l->routes, h->claim.name) != NULL)
+		return "device";
+	return h->member != NULL && h->member->state == MEMBER_LEFT ? "left"
+								    : "away";
+}
+
+static json_t *
+signer_of(const struct trust *trust, const struct record *r)
+{
+	struct admins one = {.n = 1};
+	uint32_t i;
+
+	if (r->sig.kind < RECORD_V1_ADMISSION)
+		return base64_of(r->sig.signer, ADMIN_KEY_LEN);
+	/*
+	 * A version 1 signature does not name its signer, so try each key. If
+	 * no other key matches, it must be the last key.
+	 */
+	for (i = 0; i + 1 < trust->admins.n; i++) {
+		memcpy(one.key[0], trust->admins.key[i], ADMIN_KEY_LEN);
+		if (record_v1_sig_is_valid(&one, r))
+			break;
+	}
+	return base64_of(trust->admins.key[i], ADMIN_KEY_LEN);
+}
+
+/* r is the host's admission, or NULL if it has none. */
+static void
+list_member(
+    struct listing *l, const struct known_host *h, const struct record *r)
+{
+	const bool by_ticket = r != NULL && r->sig.kind == RECORD_BY_TICKET;
+
+	/* clang-format off */
+	json_object_set_new_nocheck(l->members, h->claim.name, json_pack(
+	    "{s:o, s:s, s:s?, s:b, s:o, s:o, s:o, s:b, s:o}",
+	    "name", json_text(h->claim.name),
+	    "state", host_state_name(l, h),
+	    "mode", admission_mode_name(h),
+	    "admitted", r != NULL,
+	    "since", r != NULL ? json_integer(r->sig.time) : json_null(),
+	    "key", r != NULL && !by_ticket ? signer_of(l->trust, r) : json_null(),
+	    "ticket", by_ticket ? ticket_id_json(r->sig.number) : json_null(),
+	    "old_format", r != NULL && r->sig.has_v1_sig,
+	    "pubkey", base64_of(h->claim.subject.wireguard, WG_KEY_LEN)));
+	/* clang-format on */
+}
+
+/* A host that is offline is listed only if it is admitted. */
+static void
+list_host(void *arg, const struct known_host *h)
+{
+	struct listing *l = arg;
+	struct record claim = h->claim;
+	const struct record *r = record_set_name(
+	    &l->trust->mesh->records, claim.name);
+
+	if (admission_status_of(l->trust, &claim) != HOST_ADMITTED) {
+		if (h->is_alive)
+			list_member(l, h, NULL);
+	} else if (r != NULL && r->sig.kind == RECORD_ADMISSION &&
+		   memcmp(&r->subject, &claim.subject, sizeof(r->subject)) == 0)
+		list_member(l, h, r);
+	else if (claim.sig.kind != RECORD_BY_TICKET ||
+		 strcmp(host_state_name(l, h), "left") != 0)
+		list_member(l, h, &claim);
+}
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Returns the values of an object in the order of their keys. Frees the object. */
+static json_t *
+sorted_values(json_t *object)
+{
+	const char **names = calloc(
+		       json_object_size(object) + 1, sizeof(*names)),
+		   *name;
+	json_t *list = names == NULL ? NULL : json_array(), *value;
+	size_t i, n = 0;
+
+	json_object_foreach(object, name, value)
+	{
+		if (names != NULL)
+			names[n++] = name;
+	}
+	if (n > 0)
+		qsort(names, n, sizeof(*names), compare_names);
+	for (i = 0; i < n; i++)
+		json_array_append(list, json_object_get(object, names[i]));
+	free(names);
+	json_decref(object);
+	return list;
+}
+
+static void
+list_expelled(const struct listing *l, json_t *expelled, const struct record *r)
+{
+	if (json_is_true(json_object_get(
+		json_object_get(l->members, r->name), "admitted")))
+		return;
+	json_object_set_new_nocheck(expelled, r->name,
+	    json_pack("{s:o, s:I, s:o}", "name", json_text(r->name), "since",
+		(json_int_t)r->sig.time, "key", signer_of(l->trust, r)));
+}
+
+static json_t *
+ticket_json(const struct trust *trust, const struct record *r)
+{
+	const bool expired = (uint64_t)self_wall(trust->self) > r->sig.number;
+
+	/* clang-format off */
+	return json_pack("{s:o, s:o, s:s, s:I, s:o}",
+	    "id", ticket_id_json(ticket_id(r->subject.signing)),
+	    "names", json_text(r->name),
+	    "state", r->sig.kind == RECORD_TICKET_END ? "ended" :
+		expired ? "expired" : "valid",
+	    "expires", (json_int_t)r->sig.number,
+	    "key", signer_of(trust, r));
+	/* clang-format on */
+}
+
+/* An admitted host may have left, or never have joined. */
+static void
+list_absent(struct listing *l, const struct record *r)
+{
+	const struct known_host h = {.claim = *r};
+	struct record claim = *r;
+
+	if (json_object_get(l->members, r->name) == NULL &&
+	    admission_status_of(l->trust, &claim) == HOST_ADMITTED)
+		list_member(l, &h, r);
+}
+
+static json_t *
+members_json(const struct trust *trust, const struct routes *routes)
+{
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_hosts *old = &trust->state->expelled;
+	struct listing l = {trust, routes, json_object()};
+	json_t *expelled = json_object(), *tickets = json_array();
+	struct record r;
+	size_t i;
+
+	admission_each_host(trust, list_host, &l);
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_ADMISSION)
+			list_absent(&l, s->v[i]);
+		else if (s->v[i]->sig.kind == RECORD_EXPULSION)
+			list_expelled(&l, expelled, s->v[i]);
+		else if (s->v[i]->name[0] != '\0')
+			json_array_append_new(
+			    tickets, ticket_json(trust, s->v[i]));
+	for (i = 0; i < old->n; i++) {
+		record_from_v1(&r, &old->v[i].by, &identity_none,
+		    old->v[i].name, strlen(old->v[i].name));
+		if (!old->v[i].is_foreign)
+			list_expelled(&l, expelled, &r);
+	}
+	return json_pack("{s:o, s:b, s:o, s:o, s:o, s:o}", "mesh",
+	    mesh_id(trust), "old_format", has_v1_signatures(trust), "keys",
+	    admin_keys(trust), "members", sorted_values(l.members), "expelled",
+	    sorted_values(expelled), "tickets", tickets);
+}
+
+char *
+report_members(struct mesh *m, int64_t now)
+{
+	m->self.now = now;
+	if (m->trust.admins.n == 0)
+		return strdup("{\"error\": \"this host runs without "
+			      "--admin-key, so each host with the cluster key "
+			      "is a member: see `wesher status`\"}");
+	if (m->self.swim == NULL)
+		return strdup(REPORT_STARTING);
+	return report_dump(members_json(&m->trust, &m->routes));
+}

@@ -1,0 +1,147 @@
+/*
+ * What an administrator's command needs to sign a record or to write an
+ * invitation. The command checks every signature in it: see sign/.
+ *
+ * 	mesh		the id, in base64
+ * 	has_id		a record has fixed the id
+ * 	old_format	version 1 signatures are needed too
+ * 	informed	this host has heard from its mesh, so the above are current
+ * 	records		in base64; with a NAME only that name's
+ * 	hosts		{"claim", "alive"} of each known host, or of NAME
+ * 	name_taken	the NAME is new, and differs only in letter case from a taken one
+ * 	doors		ADDRESS:PORT of members that a new host can reach
+ * 	overlay_net, cluster_port, wireguard_port, allow_static
+ */
+#include <string.h>
+
+#include <sodium.h>
+
+#include "wesher/gossip/report/report_int.h"
+
+#define ENROLMENT_ADDRS_MAX 8
+
+struct host_lists {
+	const char *name; /* list only this host; NULL: all */
+	json_t *hosts;
+	/* Addresses for enrolment. Hosts that joined with a ticket are listed
+	 * last, because they may be gone before an invitation is used. */
+	json_t *addrs, *ticket_addrs;
+};
+
+static bool
+is_wanted(const struct host_lists *g, const struct record *r)
+{
+	return g->name == NULL || strcmp(r->name, g->name) == 0;
+}
+
+static json_t *
+record_json(const struct record *r)
+{
+	char text[RECORD_BASE64];
+
+	return json_string(record_str(r, text));
+}
+
+static void
+add_enrolment_addr(json_t *addrs, const struct ipport *at)
+{
+	char text[IPPORT_STRLEN];
+
+	if (at->ip.len != 0 && json_array_size(addrs) < ENROLMENT_ADDRS_MAX)
+		json_array_append_new(addrs, json_string(ipport_str(at, text)));
+}
+
+static void
+gather_host(void *arg, const struct known_host *h)
+{
+	struct host_lists *g = arg;
+	const struct member *mb = h->member;
+	json_t *addrs = h->claim.sig.kind == RECORD_BY_TICKET ? g->ticket_addrs
+							      : g->addrs;
+	struct ipport joined;
+
+	if (is_wanted(g, &h->claim) &&
+	    (mb == NULL || mb->state != MEMBER_LEFT ||
+		h->claim.sig.kind != RECORD_BY_TICKET))
+		json_array_append_new(g->hosts,
+		    json_pack("{s:o, s:b}", "claim", record_json(&h->claim),
+			"alive", h->is_alive));
+	if (mb == NULL || !is_other_online_member(mb) || mb->tunnel_only ||
+	    !(h->caps & META_ADMITS))
+		return;
+	joined = peers_joined_addr(mb);
+	add_enrolment_addr(addrs, &joined);
+	if (!(h->caps & META_SHIELDED))
+		add_enrolment_addr(addrs, &mb->at);
+}
+
+/*
+ * Report a device as online, because an invitation for its name would revoke
+ * it.
+ */
+static void
+gather_device(struct host_lists *g, const struct record *r)
+{
+	if (r != NULL && r->sig.kind == RECORD_ADMISSION)
+		json_array_append_new(
+		    g->hosts, json_pack("{s:o, s:b}", "claim", record_json(r),
+				  "alive", true));
+}
+
+static json_t *
+gather_records(const struct trust *trust, const struct host_lists *g)
+{
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_hosts *old = &trust->state->expelled;
+	json_t *list = json_array();
+	struct record r;
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (is_wanted(g, s->v[i]) &&
+		    s->v[i]->sig.kind != RECORD_SUCCESSION)
+			json_array_append_new(list, record_json(s->v[i]));
+	for (i = 0; i < old->n; i++) {
+		record_from_v1(&r, &old->v[i].by, &identity_none,
+		    old->v[i].name, strlen(old->v[i].name));
+		if (is_wanted(g, &r) && !old->v[i].is_foreign)
+			json_array_append_new(list, record_json(&r));
+	}
+	return list;
+}
+
+char *
+report_records(struct mesh *m, const char *name)
+{
+	const struct trust *trust = &m->trust;
+	struct host_lists g;
+	char id[BASE64_SIZE(MESH_ID_LEN)], net[IPNET_STRLEN];
+	json_t *doc;
+
+	if (trust->admins.n == 0)
+		return strdup("{\"error\": \"this host has no --admin-key\"}");
+	if (m->self.swim == NULL)
+		return strdup(REPORT_STARTING);
+	g = (struct host_lists){name, json_array(), json_array(), json_array()};
+	admission_each_host(trust, gather_host, &g);
+	if (name != NULL && devices_find(&m->routes, name) != NULL)
+		gather_device(&g, record_set_name(&trust->mesh->records, name));
+	json_array_extend(g.addrs, g.ticket_addrs);
+	json_decref(g.ticket_addrs);
+	/* clang-format off */
+	doc = json_pack("{s:s, s:b, s:b, s:b, s:o, s:o, s:b, s:o, s:s, s:i, s:i, s:b}",
+	    "mesh", sodium_bin2base64(id, sizeof(id), trust->mesh->id, MESH_ID_LEN, BASE64),
+	    "has_id", trust->mesh->has_id,
+	    "old_format", records_need_v1(trust),
+	    "informed", trust->enrolment.is_informed,
+	    "records", gather_records(trust, &g),
+	    "hosts", g.hosts,
+	    "name_taken", name != NULL && names_taken_by(trust, name) != NULL,
+	    "doors", g.addrs,
+	    "overlay_net", ipnet_str(&m->conf->overlay, net),
+	    "cluster_port", m->conf->cluster_port,
+	    "wireguard_port", m->conf->wireguard_port,
+	    "allow_static", m->conf->allow_static || m->conf->overlay_addr.len != 0);
+	/* clang-format on */
+	return report_dump(doc);
+}

@@ -1,0 +1,59 @@
+#ifndef WESHER_GOSSIP_REPORT_REPORT_INT_H
+#define WESHER_GOSSIP_REPORT_REPORT_INT_H
+
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/mesh/mesh_int.h"
+#include "wesher/gossip/report/report.h"
+
+#define REPORT_STARTING \
+	"{\"error\": \"this host is starting: try again in a second\"}"
+
+/* Serialize a document, which may be NULL, and free it. */
+static inline char *
+report_dump(json_t *doc)
+{
+	char *text = json_dumps(doc, JSON_COMPACT);
+
+	json_decref(doc);
+	return text;
+}
+
+/* drops_json.c: the list "drops" of the status. */
+json_t *report_drops(const struct mesh *m);
+
+/* members_json.c: the object "admission" of the status. */
+json_t *report_admission(const struct mesh *m);
+
+/* metrics_text.c: call each() with the number of refusals for every reason. */
+void report_refusals(const struct mesh *m,
+    void (*each)(void *arg, const char *reason, uint64_t n), void *arg);
+
+/* routes_json.c */
+
+/* One line of the table of routes. */
+struct route_row {
+	const struct ipnet *net;
+	const struct ipnet
+	    *real; /* of a network that this host maps, or NULL */
+	const char *state; /* as under JSON in wesher(8) */
+	const char *router, *standby; /* names of members, or NULL */
+	const char *why; /* why the route is not in use, or NULL */
+	/*
+	 * An earlier row has the same prefix, and neither row has a subnet
+	 * router.
+	 */
+	bool is_repeated;
+	bool is_own,
+	    is_in_use; /* this host advertises it, and members use it */
+};
+
+typedef void route_row_fn(void *arg, const struct route_row *row);
+void report_each_route(struct mesh *m, route_row_fn *each, void *arg);
+/* The lists "routes" and "devices" of the status. */
+json_t *report_routes(struct mesh *m);
+json_t *report_devices(const struct mesh *m);
+
+/* routers_json.c: the list "routers" of the status. */
+json_t *report_routers(const struct mesh *m);
+
+#endif

@@ -1,0 +1,179 @@
+/*
+ * Distributes the signed access rules, in the gossip process. While members announce
+ * different rules, this host tells them its version and fetches any newer rules.
+ * Members may lie about their version, so sources are chosen at random and retries
+ * back off.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/ruleset/ruleset_int.h"
+
+#define NOTICES_PER_ROUND 3
+/* The quick rounds after a change reach all but one in 150,000 members. */
+#define QUICK_ROUND_INTERVAL  (200 * US_PER_MS)
+#define QUICK_ROUNDS_DURATION (4 * QUICK_ROUND_INTERVAL)
+#define REQUEST_INTERVAL      US_PER_S
+
+void
+rules_fetch_begin(struct ruleset *rs)
+{
+	rs->fetch.at = rs->fetch.since = rs->self->now;
+}
+
+void
+rules_fetch_soon(struct ruleset *rs)
+{
+	const int64_t now = rs->self->now;
+
+	rs->fetch.since = now;
+	rs->fetch.at = rs->fetch.request_at > now ? rs->fetch.request_at : now;
+}
+
+void
+rules_fetch_member_event(struct ruleset *rs, const struct member *mb)
+{
+	const int64_t now = rs->self->now;
+	struct rules_stamp s;
+
+	if (rs->trust->admins.n == 0 || !is_other_online_member(mb) ||
+	    !member_rules_stamp(mb, &s) ||
+	    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
+		return;
+	if (rs->fetch.at == NEVER)
+		rs->fetch.since = now - QUICK_ROUNDS_DURATION;
+	rs->fetch.at = earlier(rs->fetch.at, rs->fetch.request_at > now
+						 ? rs->fetch.request_at
+						 : now + QUICK_ROUND_INTERVAL);
+}
+
+void
+rules_notify(struct ruleset *rs, const struct member *mb, bool asks)
+{
+	uint8_t b[RULES_NOTICE_LEN];
+
+	self_send(rs->self, &mb->at, b,
+	    rules_notice_put(&(struct rules_notice){rs->own.stamp, asks}, b));
+}
+
+/* Replies are verified by their signature and not matched to requests, so a stalled
+ * connection does not delay the next request. */
+static void
+request_document(struct ruleset *rs)
+{
+	struct self *self = rs->self;
+	struct ipport at = rs->fetch.source;
+	uint8_t b[USER_HEADER_LEN];
+
+	if (at.ip.len == 0 || self->now < rs->fetch.request_at)
+		return;
+	rs->fetch.request_at = self->now + REQUEST_INTERVAL;
+	rs->fetch.source.ip.len = rs->fetch.nsources = 0;
+	(void)user_header_put(b, USER_RULES_REQUEST);
+	tunnel_addr_stream_to(self, &at);
+	self->ops.stream(self_stream_id(self, STREAM_RULES), &at, b, sizeof(b));
+}
+
+/*
+ * Choose at random which member to fetch the rules from. A last_resort member is used
+ * only if there is no other candidate. This spares the host that runs `wesher rules
+ * load`, which notifies all members at once but cannot serve them all.
+ */
+static void
+consider_fetch_source(
+    struct ruleset *rs, const struct member *mb, bool last_resort)
+{
+	if (last_resort ? rs->fetch.nsources == 0
+			: random_u32() % ++rs->fetch.nsources == 0)
+		rs->fetch.source = mb->at;
+}
+
+void
+rules_fetch_round(struct ruleset *rs)
+{
+	const struct member_table *t = swim_members(rs->self->swim);
+	const int64_t now = rs->self->now;
+	const unsigned first = random_u32() % t->n;
+	const struct member *mb;
+	struct rules_stamp s;
+	unsigned i, n = 0;
+
+	for (i = 0; i < t->n && n < NOTICES_PER_ROUND; i++) {
+		mb = t->list[(first + i) % t->n];
+		if (!is_other_online_member(mb) ||
+		    !member_rules_stamp(mb, &s) ||
+		    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
+			continue;
+		n++;
+		if (ruleset_wants(rs, &s))
+			consider_fetch_source(rs, mb, true);
+		if (rs->own.b != NULL)
+			rules_notify(rs, mb, false);
+	}
+	request_document(rs);
+	if (n == 0)
+		rs->fetch.at = NEVER;
+	else
+		rs->fetch.at = now - rs->fetch.since < QUICK_ROUNDS_DURATION
+				   ? now + QUICK_ROUND_INTERVAL
+				   : self_resend_at(now, rs->fetch.since);
+}
+
+void
+rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
+    const struct rules_notice *n)
+{
+	const struct member *mb = member_find_addr(
+	    swim_members(rs->self->swim), sender);
+
+	if (rs->trust->admins.n == 0 || mb == NULL || mb->is_self ||
+	    rs->self->leaving)
+		return;
+	if (ruleset_wants(rs, &n->stamp)) {
+		consider_fetch_source(rs, mb, n->asks);
+		request_document(rs);
+	} else if (n->asks)
+		swim_announce_to(rs->self->swim, rs->self->now, mb);
+}
+
+/* An expelled host may still have an earlier cluster key, but so may a member shortly after a
+ * rotation. Therefore an earlier key is accepted only from the address of an online member. */
+static bool
+may_read_rules(struct ruleset *rs, const struct ipaddr *from)
+{
+	const struct member *mb = tunnel_addr_member(
+	    rs->self, &(struct ipport){*from, rs->self->conf->cluster_port});
+
+	return message_used_current_key(rs->trust) ||
+	       (mb != NULL && is_other_online_member(mb));
+}
+
+uint8_t *
+rules_recv_request(struct ruleset *rs, const struct ipaddr *from, size_t *len)
+{
+	const size_t size = rs->own.rules.len;
+	uint8_t *b;
+
+	if (rs->own.b == NULL || !may_read_rules(rs, from) ||
+	    !bucket_take(&rs->fetch.answers, rs->self->now / US_PER_MS) ||
+	    (b = malloc(USER_HEADER_LEN + size)) == NULL)
+		return NULL;
+	memcpy(user_header_put(b, USER_RULES_REPLY), rs->own.b, size);
+	*len = USER_HEADER_LEN + size;
+	return b;
+}
+
+void
+rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len)
+{
+	const char *why = rs->self->leaving ? NULL : ruleset_submit(rs, b, len);
+
+	if (why != NULL && rs->own.b == NULL && rs->pending.b == NULL)
+		log_warnx(
+		    "cannot take the access rules of a member: %s\tevent=rules",
+		    why);
+	else if (why != NULL)
+		log_debug("cannot take the access rules of a member: %s", why);
+}

@@ -1,0 +1,189 @@
+/*
+ * The daemon's side of `wesher rules apply` and `load`, in the gossip process. The
+ * signed rules arrive in chunks, and the reply waits until the members announce the
+ * new version.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/ruleset/ruleset_int.h"
+
+/* A typing error must not use up the version numbers. */
+#define VERSION_STEP_MAX 1000
+#define CONFIRM_TIMEOUT	 (9 * US_PER_S)
+#define CONFIRM_INTERVAL (250 * US_PER_MS)
+/* Delays the first request for confirmation, so that the members of a large mesh have
+ * time to fetch the rules from each other. */
+#define CONFIRM_DELAY_PER_MEMBER (3 * US_PER_MS)
+
+bool
+rules_load_part(struct ruleset *rs, const char *text, char *reply, size_t len)
+{
+	struct rules_command *c = &rs->command;
+	char *data;
+	const unsigned long offset = strtoul(text, &data, 10);
+	ssize_t n;
+
+	if (c->staged == NULL && (c->staged = malloc(RULES_BYTES_MAX)) == NULL)
+		return REFUSE(reply, len, "out of memory");
+	if (offset == 0)
+		c->staged_len = 0;
+	if (offset != c->staged_len)
+		return REFUSE(
+		    reply, len, "different rules are being loaded: try again");
+	if (*data++ != ' ' ||
+	    (n = base64_decode(c->staged + offset, RULES_BYTES_MAX - offset,
+		 data, strlen(data), BASE64)) == -1)
+		return REFUSE(reply, len, "expected an offset and base64");
+	c->staged_len += (size_t)n;
+	strlcpy(reply, "taken", len);
+	return true;
+}
+
+static bool
+check_version(
+    const struct ruleset *rs, uint32_t version, char *reply, size_t len)
+{
+	const uint32_t present = rs->own.stamp.version;
+
+	if (present == UINT32_MAX && !ruleset_signer_is_retired(rs))
+		return REFUSE(reply, len,
+		    "the mesh has the highest possible version, as after a "
+		    "theft of the administrator's key: run `wesher admin "
+		    "replace` first");
+	if (version <= present && !ruleset_signer_is_retired(rs))
+		return REFUSE(reply, len,
+		    "the mesh has version %u, with different rules: "
+		    "compare with `wesher rules show`, and write version %u",
+		    present, present + 1);
+	if (present != 0 && version > present &&
+	    version - present > VERSION_STEP_MAX)
+		return REFUSE(reply, len,
+		    "version %u is more than 1,000 above version %u of "
+		    "the mesh: write a lower one",
+		    version, present);
+	return true;
+}
+
+static bool
+load_staged(struct ruleset *rs, char *reply, size_t len)
+{
+	struct rules_command *c = &rs->command;
+	const char *why;
+	struct rules r;
+
+	if (rs->trust->conf->admission != ADMISSION_REQUIRE)
+		return REFUSE(reply, len,
+		    "signed rules need --admission require, since names "
+		    "can be stolen without it; or use --rules-file");
+	if (c->id != 0)
+		return REFUSE(
+		    reply, len, "different rules are being loaded: try again");
+	if (!rules_parse(&r, c->staged, c->staged_len) || r.version == 0)
+		return REFUSE(reply, len,
+		    "the signed rules are damaged: sign them again");
+	c->stamp = rules_stamp_of(&r);
+	if (c->staged_len == rs->own.rules.len &&
+	    memcmp(c->staged, rs->own.b, c->staged_len) == 0)
+		return true;
+	if (!check_version(rs, r.version, reply, len))
+		return false;
+	why = ruleset_submit(rs, c->staged, c->staged_len);
+	return why == NULL ||
+	       REFUSE(reply, len, "cannot load the rules: %s", why);
+}
+
+uint32_t
+rules_load(struct ruleset *rs, char *reply, size_t len)
+{
+	struct rules_command *c = &rs->command;
+	const bool ok = load_staged(rs, reply, len);
+	const int64_t now = rs->self->now;
+
+	free(c->staged);
+	c->staged = NULL;
+	c->staged_len = 0;
+	if (!ok)
+		return 0;
+	c->until = now + CONFIRM_TIMEOUT;
+	c->ask_at = earlier(c->until,
+	    now + swim_online(rs->self->swim) * CONFIRM_DELAY_PER_MEMBER);
+	return c->id = self_command_id(rs->self);
+}
+
+static void
+answer_command(struct ruleset *rs, bool ok, const char *text)
+{
+	if (rs->command.id != 0)
+		self_command_done(rs->self, rs->command.id, ok, text);
+	rs->command.id = 0;
+}
+
+void
+rules_load_failed(struct ruleset *rs, const char *why)
+{
+	char text[200];
+
+	snprintf(text, sizeof(text), "cannot load the rules: %s", why);
+	answer_command(rs, false, text);
+}
+
+static void
+poll_rules_confirmations(struct ruleset *rs, struct name_list *lacking,
+    struct name_list *unfiltered, struct name_list *denying)
+{
+	const struct member_table *t = swim_members(rs->self->swim);
+	struct rules_stamp s;
+	unsigned i;
+
+	for (i = 0; i < t->n; i++) {
+		const struct member *mb = t->list[i];
+
+		if (!is_other_online_member(mb))
+			continue;
+		if (!member_rules_stamp(mb, &s))
+			name_list_add(unfiltered, mb->name);
+		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
+			name_list_add(lacking, mb->name);
+			rules_notify(rs, mb, true);
+		} else if (member_has_caps(mb, META_DEFAULT_DENY))
+			name_list_add(denying, mb->name);
+	}
+}
+
+void
+rules_load_check_confirmed(struct ruleset *rs)
+{
+	struct rules_command *c = &rs->command;
+	const int64_t now = rs->self->now;
+	struct name_list lacking = {0}, unfiltered = {0}, denying = {0};
+	char text[1600];
+
+	c->ask_at = now + CONFIRM_INTERVAL;
+	if (rs->pending.b != NULL && now < c->until)
+		return;
+	if (rules_stamp_cmp(&c->stamp, &rs->own.stamp) != 0) {
+		rules_load_failed(rs,
+		    "a member has had different rules of that or a "
+		    "later version: see `wesher rules show`");
+		return;
+	}
+	poll_rules_confirmations(rs, &lacking, &unfiltered, &denying);
+	if (lacking.n > 0 && now < c->until)
+		return;
+	snprintf(text, sizeof(text), "%s version %u",
+	    lacking.n + unfiltered.n + denying.n == 0
+		? "all online members enforce"
+		: "this host enforces",
+	    c->stamp.version);
+	name_list_append(text, sizeof(text), "still without it", &lacking);
+	name_list_append(text, sizeof(text),
+	    "these take no signed rules, and do not filter", &unfiltered);
+	name_list_append(text, sizeof(text),
+	    "default deny, since they require a later version or cannot load "
+	    "it",
+	    &denying);
+	answer_command(rs, true, text);
+}

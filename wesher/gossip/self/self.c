@@ -1,0 +1,146 @@
+/* What all modules share, in the gossip process: the clock, random numbers,
+ * and sending to a member. Nothing here reads input from the network. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/sys/sys.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/self/self.h"
+
+#define RESEND_INTERVAL_MIN (200 * US_PER_MS)
+#define RESEND_INTERVAL_MAX (10 * US_PER_S)
+#define STREAM_OWNER_SHIFT  28 /* the owner is in the top bits of an id */
+
+void
+self_init(struct self *self, const struct conf *conf,
+    const struct self_ops *ops, struct state *state,
+    const struct self_hooks *hooks)
+{
+	*self = (struct self){.conf = conf,
+	    .ops = *ops,
+	    .hooks = *hooks,
+	    .state = state,
+	    .announce_at = NEVER};
+}
+
+void
+self_free(struct self *self)
+{
+	peers_free(self->peers);
+	swim_free(self->swim);
+	free(self->other_family_cache);
+}
+
+void
+self_announce(struct self *self)
+{
+	self->hooks.announce(self->hooks.arg);
+}
+
+void
+self_save(struct self *self, enum save_when when)
+{
+	self->hooks.save(self->hooks.arg, when);
+}
+
+uint32_t
+self_command_id(struct self *self)
+{
+	return ++self->last_command_id;
+}
+
+void
+self_command_done(struct self *self, uint32_t id, bool ok, const char *text)
+{
+	json_t *doc = json_pack("{s:o}", ok ? "ok" : "error", json_text(text));
+	char *line = json_dumps(doc, 0);
+
+	self->ops.command_done(id, line);
+	free(line);
+	json_decref(doc);
+}
+
+int64_t
+self_wall_us(const struct self *self)
+{
+	return self->ops.wall();
+}
+
+int64_t
+self_wall(const struct self *self)
+{
+	return self_wall_us(self) / US_PER_S;
+}
+
+uint32_t
+self_random(void *arg)
+{
+	(void)arg;
+	return random_u32();
+}
+
+void
+self_random_key(uint8_t *key, size_t len)
+{
+	uint32_t word;
+	size_t i;
+
+	for (i = 0; i < len; i += sizeof(word)) {
+		word = random_u32();
+		memcpy(key + i, &word, sizeof(word));
+	}
+}
+
+int64_t
+self_resend_at(int64_t now, int64_t since)
+{
+	int64_t wait = (now - since) / 20;
+
+	wait = wait < RESEND_INTERVAL_MIN ? RESEND_INTERVAL_MIN : wait;
+	return now + (wait > RESEND_INTERVAL_MAX ? RESEND_INTERVAL_MAX : wait);
+}
+
+bool
+self_connects(const struct self *self, const struct ipport *to)
+{
+	return self->ops.connects(to);
+}
+
+bool
+self_reaches(const struct self *self, const struct ipaddr *ip)
+{
+	if (!self->ops.reaches(ip))
+		return false;
+	/* With --advertise-addr the host may have no address yet. */
+	if (!self->has4 && !self->has6)
+		return true;
+	return ip->len == 4 ? self->has4 : self->has6;
+}
+
+void
+self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
+    size_t len)
+{
+	struct ipport at = *to;
+
+	tunnel_addr_to(self, &at);
+	self->ops.send(&at, plain, len);
+}
+
+uint32_t
+self_stream_id(struct self *self, enum stream_owner owner)
+{
+	const uint32_t count = ++self->last_stream_id %
+			       (1u << STREAM_OWNER_SHIFT);
+
+	return (uint32_t)owner << STREAM_OWNER_SHIFT | count;
+}
+
+enum stream_owner
+self_stream_owner(uint32_t id)
+{
+	const uint32_t owner = id >> STREAM_OWNER_SHIFT;
+
+	return owner < STREAM_NAT_DETECT ? STREAM_SWIM
+					 : (enum stream_owner)owner;
+}

@@ -1,0 +1,194 @@
+/*
+ * What this host says about itself, in the gossip process: new metadata, and
+ * unicast alives to members that must not wait for gossip.
+ */
+#include "wesher/gossip/swim/swim_int.h"
+
+#define ANNOUNCE_BURST_GAP (SEC / 4)
+
+/*
+ * The incarnation saturates at INCARNATION_MAX. Members with the extension then
+ * accept a change without a higher incarnation, if it comes first-hand.
+ */
+uint32_t
+next_incarnation(uint32_t inc)
+{
+	return inc < INCARNATION_MAX ? inc + 1 : INCARNATION_MAX;
+}
+
+void
+announce_renew(struct swim *s, uint32_t inc)
+{
+	s->inc = s->self->incarnation = inc;
+	gossip_alive(s, s->self, false);
+}
+
+void
+announce_changed(struct swim *s)
+{
+	struct member *m = s->self;
+
+	s->ops->sign(
+	    s->arg, &m->at, (uint8_t *)m->name + m->namelen + 1, m->metalen);
+	member_update_traits(s, m);
+}
+
+void
+announce_adopt_addr_form(struct swim *s, const struct slice *addr)
+{
+	struct member *m = s->self;
+
+	if (m->mapped == (addr->len != m->at.ip.len))
+		return;
+	member_set_addr(&s->t, m, addr->p, addr->len, m->wire_port, m->at.port);
+	if (s->mode != SWIM_RUN)
+		return;
+	/* Members may have refused the address in its other form. */
+	announce_schedule_check(s, LISTED_CHECK_DELAY);
+	s->announce.listed_at = s->now + SEC;
+}
+
+void
+announce_mark_listed(struct swim *s)
+{
+	s->announce.listed_at = NEVER;
+}
+
+void
+announce_schedule_check(struct swim *s, int64_t in)
+{
+	s->announce.listed_gap = in;
+	s->announce.listed_at = s->now + in;
+}
+
+/*
+ * A join can be refused silently. Until a member pings or lists this host,
+ * retry push/pulls with exponential backoff, up to the regular push/pull
+ * interval.
+ */
+static void
+retry_until_listed(struct swim *s)
+{
+	struct announce *a = &s->announce;
+
+	if (s->now < a->listed_at)
+		return;
+	a->listed_at = NEVER;
+	a->listed_gap *= 2;
+	if (a->listed_gap < pushpull_interval(s))
+		a->listed_at = s->now + a->listed_gap;
+	pushpull_start_some(s, 1, false);
+}
+
+static bool
+has_go_members(const struct swim *s)
+{
+	unsigned i;
+
+	for (i = 0; i < s->t.n; i++)
+		if (s->t.list[i]->state < MEMBER_DEAD &&
+		    !s->t.list[i]->has_ext && !s->t.list[i]->is_self)
+			return true;
+	return false;
+}
+
+/*
+ * Send one burst of unicast alive messages, and schedule another if members
+ * remain. Members that have answered go first, since they include the member
+ * through which this host joined.
+ */
+static void
+burst_run(struct swim *s)
+{
+	bool go = has_go_members(s);
+	unsigned i, left = 0, budget = go ? GO_BURST : ANNOUNCE_BURST;
+
+	s->announce.at = NEVER;
+	for (i = 0; i < 2 * s->t.n; i++) {
+		const bool first = i < s->t.n;
+		struct member *m = s->t.list[first ? i : i - s->t.n];
+
+		if (m->announce != ANNOUNCE_DUE || m->answered != first ||
+		    left++ >= budget)
+			continue;
+		m->announce = ANNOUNCE_NO;
+		swim_announce_to(s, s->now, m);
+	}
+	if (left > budget)
+		s->announce.at = s->now + (go ? BURST_GAP : ANNOUNCE_BURST_GAP);
+}
+
+/*
+ * Send unicast alives only. A broadcast would reach later newcomers from this
+ * host's address, and they would start handshakes too.
+ */
+static void
+announce_to(struct swim *s, bool everybody)
+{
+	bool any = false;
+	unsigned i;
+
+	for (i = 0; i < s->t.n; i++) {
+		struct member *m = s->t.list[i];
+
+		if (m->is_self || m->state >= MEMBER_DEAD ||
+		    (!everybody && m->announce != ANNOUNCE_LEARNED))
+			continue;
+		m->announce = ANNOUNCE_DUE;
+		any = true;
+	}
+	if (any && s->announce.at == NEVER)
+		burst_run(s);
+}
+
+void
+swim_announce(struct swim *s, int64_t now)
+{
+	swim_set_now(s, now);
+	if (s->mode == SWIM_RUN)
+		announce_to(s, s->announce.again);
+	s->announce.again = false;
+}
+
+void
+swim_announce_to(struct swim *s, int64_t now, const struct member *m)
+{
+	swim_set_now(s, now);
+	if (s->mode != SWIM_RUN)
+		return;
+	if (s->self->tunnel_only)
+		behind_nat_hello(s, m);
+	else
+		gossip_send_alive(s, &m->at, s->self);
+}
+
+void
+swim_announce_all(struct swim *s, int64_t now)
+{
+	swim_set_now(s, now);
+	if (s->mode == SWIM_RUN)
+		announce_to(s, true);
+}
+
+void
+swim_set_meta(struct swim *s, int64_t now, const uint8_t *meta, size_t len)
+{
+	swim_set_now(s, now);
+	if (len > MSG_META_MAX || member_set_meta(s->self, meta, len) == -1)
+		return;
+	announce_changed(s);
+	if (s->mode != SWIM_RUN)
+		return;
+	/* At INCARNATION_MAX, members accept changes only first-hand. */
+	if (s->inc >= INCARNATION_MAX)
+		announce_to(s, true);
+	announce_renew(s, next_incarnation(s->inc));
+}
+
+void
+announce_run(struct swim *s)
+{
+	if (s->now >= s->announce.at)
+		burst_run(s);
+	retry_until_listed(s);
+}

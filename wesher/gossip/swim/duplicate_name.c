@@ -1,0 +1,89 @@
+/*
+ * Two tunnel-only hosts with one name, in the gossip process
+ * (wesher-protocol(7), ADDRESS CHANGES). Both derive the same member address
+ * from the name, so only the WireGuard key shows that an entry is not from this
+ * run. The entry belongs to a duplicate, or to an earlier run whose key is
+ * lost.
+ *
+ * Only members can reach a tunnel-only host, so the member that was joined is
+ * asked to ping it. That member also sends it the entry from this host's join,
+ * which a running duplicate refutes (unconfirmed.c). This works even if the
+ * ping is lost.
+ */
+#include "wesher/gossip/swim/swim_int.h"
+
+static bool
+may_be_duplicate(const struct swim *s, const struct scan *scan)
+{
+	return s->self->tunnel_only && scan->self_here &&
+	       scan->self_state < MSG_S_DEAD &&
+	       !s->ops->same_key(s->arg, s->self, &scan->self_meta);
+}
+
+/* The request names no source, so the ack returns through this host's NAT. */
+static void
+send_indirect_ping(
+    struct swim *s, const struct ipport *via, const struct scan *scan)
+{
+	const struct msg_indirect r = {.seqno = s->duplicate_name.seqno,
+	    .target = scan->self_addr,
+	    .port = scan->self_at.port,
+	    .node = swim_str(s->self->name)};
+	uint8_t msg[MESSAGE_MAX];
+	ssize_t n = msg_put_indirect(msg, sizeof(msg), &r);
+
+	if (n == -1)
+		return;
+	s->count.indirect++;
+	gossip_send(s, via, msg, (size_t)n);
+}
+
+enum entry_owner
+duplicate_name_judge(
+    struct swim *s, const struct ipport *via, const struct scan *scan)
+{
+	struct duplicate_name *t = &s->duplicate_name;
+	const enum duplicate_name_state was = t->state;
+
+	if (!may_be_duplicate(s, scan)) {
+		t->state = DUPLICATE_NONE;
+		/*
+		 * While the duplicate was online, this host left its own entry
+		 * out of its joins, so it must join again.
+		 */
+		return was == DUPLICATE_ALIVE ? OWNER_UNKNOWN : OWNER_SELF;
+	}
+	if (was == DUPLICATE_NONE)
+		*t = (struct duplicate_name){.state = DUPLICATE_ASKED,
+		    .seqno = s->ops->random(s->arg),
+		    .inc = scan->self_inc > s->inc ? scan->self_inc : s->inc,
+		    .until = s->now + s->prof->probe_timeout};
+	if (scan->self_inc > t->inc)
+		t->state = DUPLICATE_ALIVE;
+	if (t->state == DUPLICATE_ALIVE)
+		return OWNER_OTHER;
+	if (s->now >= t->until)
+		return OWNER_SELF;
+	send_indirect_ping(s, via, scan);
+	return OWNER_UNKNOWN;
+}
+
+void
+duplicate_name_ack(struct swim *s, uint32_t seqno)
+{
+	struct duplicate_name *t = &s->duplicate_name;
+
+	if (t->state == DUPLICATE_ASKED && seqno == t->seqno &&
+	    s->now < t->until)
+		t->state = DUPLICATE_ALIVE;
+}
+
+/*
+ * Pings for this name arrive at this host, so an ack would not prove that a
+ * duplicate exists. Stop waiting for the ack.
+ */
+void
+duplicate_name_pinged(struct swim *s)
+{
+	s->duplicate_name.until = s->now;
+}

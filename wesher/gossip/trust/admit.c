@@ -1,0 +1,305 @@
+/*
+ * Accepting and removing other hosts. With --admission require, this host ignores all
+ * announcements of a host that is not admitted, so no host can announce another host's
+ * name. With --admission warn, it ignores only the hosts that the administrator has
+ * removed.
+ */
+#include <stdlib.h>
+
+#include "common/log.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/net/net.h"
+#include "wesher/gossip/peers/peers.h"
+#include "wesher/gossip/trust/trust_int.h"
+
+#define REFUSAL_WARN_INTERVAL (3600 * US_PER_S)
+
+/* Of two hosts with the same name, the host with the later admission wins. A ticket
+ * ranks below any other admission. */
+static int64_t
+admission_rank(const struct trust *trust, struct record *claim)
+{
+	if (admission_status_of(trust, claim) != HOST_ADMITTED)
+		return -1;
+	return claim->sig.kind == RECORD_BY_TICKET ? 0 : claim->sig.time;
+}
+
+int
+admit_compare_announcements(
+    struct trust *trust, const struct member *mb, const struct slice *meta)
+{
+	struct record known, received;
+	struct meta known_meta, received_meta;
+	int64_t a, b;
+
+	if (trust->conf->admission != ADMISSION_REQUIRE)
+		return 0; /* an unsigned serial may be forged */
+	claim_of_member(mb, &known);
+	if (known.sig.kind == RECORD_NONE) /* this host, not yet admitted */
+		return -1;
+	claim_of_meta(mb->name, mb->namelen, meta->p, meta->len, &received);
+	if (is_same_identity(&known.subject, &received.subject)) {
+		(void)meta_decode(member_meta(mb), mb->metalen, &known_meta);
+		(void)meta_decode(meta->p, meta->len, &received_meta);
+		return (received_meta.serial > known_meta.serial) -
+		       (received_meta.serial < known_meta.serial);
+	}
+	a = admission_rank(trust, &known);
+	b = admission_rank(trust, &received);
+	return b == -1 ? -1 : (b > a) - (b < a);
+}
+
+bool
+admit_is_signed(const struct trust *trust, const struct member *mb)
+{
+	struct record claim;
+
+	if (trust->admins.n == 0)
+		return true;
+	claim_of_member(mb, &claim);
+	return admission_status_of(trust, &claim) == HOST_ADMITTED;
+}
+
+bool
+admit_name_is_verified(const struct trust *trust, const struct member *mb)
+{
+	if (names_is_denied_rights(trust, mb))
+		return false;
+	/* With --admission require, each member's signature was checked on arrival. */
+	return trust->conf->admission == ADMISSION_REQUIRE ||
+	       admit_is_signed(trust, mb);
+}
+
+void
+admit_refresh_tunnel(struct trust *trust, struct member *mb)
+{
+	const uint32_t before = mb->chain;
+	struct record claim;
+
+	if (trust->admins.n == 0 || mb->is_self)
+		return;
+	claim_of_member(mb, &claim);
+	mb->chain = admission_chain_digest(trust, &claim);
+	if (before != 0 && before != mb->chain)
+		peers_resend(trust->self->peers, trust->self->now, mb);
+}
+
+bool
+admit_allows_saved_member(const struct trust *trust, const struct state_node *n)
+{
+	struct record claim;
+
+	if (trust->admins.n == 0)
+		return true;
+	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
+	return admission_allows_member(
+	    trust, admission_status_of(trust, &claim));
+}
+
+static void
+drop_adopted_tunnel(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+{
+	if (!trust->self->synced && trust->self->adopted.tunnels > 0 &&
+	    peers_with_key(trust->self->peers, key) == NULL)
+		(void)priv_peer_del(key);
+}
+
+/*
+ * The kernel may have kept the tunnel of a host that the state file does not list. If
+ * the expulsion names no WireGuard key, the host could be behind any tunnel that no
+ * member has claimed yet, so all of those are removed.
+ */
+void
+admit_drop_expelled(const struct trust *trust, const struct record *r)
+{
+	if (check_is_zero(r->subject.wireguard, WG_KEY_LEN))
+		trust->self->sync_without_waiting = true;
+	else
+		drop_adopted_tunnel(trust, r->subject.wireguard);
+}
+
+static void
+prune_adopted_tunnels(const struct trust *trust)
+{
+	const struct state_node *n = trust->state->nodes;
+	size_t i;
+
+	for (i = 0; !trust->self->synced && i < trust->state->nnodes; i++, n++)
+		if (n->has_pubkey && n->failed == 0 &&
+		    !admit_allows_saved_member(trust, n))
+			drop_adopted_tunnel(trust, n->pubkey);
+}
+
+static bool
+allows_saved_tunnel(const void *trust, const struct member *mb)
+{
+	struct record claim;
+
+	claim_of_member(mb, &claim);
+	return admission_allows_member(
+	    trust, admission_status_of(trust, &claim));
+}
+
+struct hosts_to_remove {
+	const struct trust *trust;
+	char **names;
+	size_t n;
+};
+
+/* An offline host presents no admission, so only an expulsion removes it. */
+static void
+note_host_to_remove(void *arg, const struct known_host *h)
+{
+	struct hosts_to_remove *d = arg;
+	struct record claim = h->claim;
+	const struct record *r = find_record(d->trust, claim.name);
+	enum admission_status s;
+	char **more;
+
+	if (h->is_self)
+		return;
+	s = admission_status_of(d->trust, &claim);
+	if (admission_allows_member(d->trust, s))
+		return;
+	if (h->member == NULL && s != HOST_TICKET_ENDED &&
+	    (s != HOST_EXPELLED ||
+		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
+		return;
+	if (h->member == NULL)
+		drop_adopted_tunnel(d->trust, claim.subject.wireguard);
+	if ((more = reallocarray(d->names, d->n + 1, sizeof(*more))) == NULL ||
+	    (more[d->n] = strdup(claim.name)) == NULL)
+		fatalx("cannot remove %s: out of memory", claim.name);
+	d->names = more;
+	d->n++;
+}
+
+/* The host's overlay address stays unreachable, so that no packet for it leaves
+ * unencrypted. */
+static void
+remove_host(struct trust *trust, int64_t now, const char *name)
+{
+	struct member *mb = find_member(trust, name);
+
+	if (trust->join->failed != NULL)
+		(void)reconnect_forget(trust->join, name);
+	if (mb != NULL) {
+		summaries_tell_removed(trust, mb);
+		peers_skip_hold_down(mb);
+		swim_expel(trust->self->swim, now, mb);
+	}
+	trust->self->members_changed = true;
+}
+
+void
+admit_prune(struct trust *trust, int64_t now)
+{
+	struct hosts_to_remove d = {.trust = trust};
+	bool removes;
+
+	if (trust->admins.n == 0)
+		return;
+	admission_each_host(trust, note_host_to_remove, &d);
+	removes = d.n > 0;
+	while (d.n > 0) {
+		remove_host(trust, now, d.names[--d.n]);
+		free(d.names[d.n]);
+	}
+	free(d.names);
+	prune_adopted_tunnels(trust);
+	peers_drop_saved(trust->self->peers, now, allows_saved_tunnel, trust);
+	/* If the join went through an expelled host, no member was reached: join again. */
+	if (removes && trust->join->seeds != NULL &&
+	    swim_online(trust->self->swim) < 2)
+		seeds_restart(trust->join->seeds, now, true);
+}
+
+/*
+ * Store the admission that came with an announcement. If it displaces a member of the
+ * same name, notify that member here: its entry may be overwritten before
+ * admit_prune() runs.
+ */
+static void
+keep_announced_admission(struct trust *trust, const struct record *claim)
+{
+	const struct member *mb;
+
+	/* If a stored record admitted the host, the claim's own signature was not
+	 * verified and its signer is unset. */
+	if (claim->sig.kind != RECORD_ADMISSION ||
+	    !admins_have(&trust->admins, claim->sig.signer))
+		return;
+	records_keep_announced(trust, claim);
+	mb = find_member(trust, claim->name);
+	if (mb == NULL || admit_is_signed(trust, mb))
+		return;
+	summaries_tell_removed(trust, mb);
+	peers_skip_hold_down(mb);
+}
+
+/* A refused host that keeps running is announced again and again. */
+static bool
+is_warning_due(
+    struct trust *trust, const struct slice *name, enum admission_status s)
+{
+	const uint64_t hash = member_hash(
+	    trust_members(trust), name->p, name->len);
+	int64_t *at = &trust->admit.warn_at[(hash + s) % REFUSAL_SLOTS];
+
+	if (trust->self->now < *at)
+		return false;
+	*at = trust->self->now + REFUSAL_WARN_INTERVAL;
+	return true;
+}
+
+bool
+admit_announcement(struct trust *trust, const struct swim_announcement *a)
+{
+	const struct slice *name = &a->name, *meta = &a->meta;
+	const struct ipport *at = &a->at;
+	struct event_news news = {.kind = EVENT_REFUSED, .level = LOG_L_WARN};
+	struct record claim;
+	enum admission_status s;
+
+	if (trust->self->is_dormant)
+		return false;
+	if (trust->conf->admission == ADMISSION_OFF)
+		return true;
+	claim_of_meta(
+	    (const char *)name->p, name->len, meta->p, meta->len, &claim);
+	if (strcmp(claim.name, trust->self->name) == 0) {
+		ticket_names_recv_own_name(trust, &claim, a);
+		return false;
+	}
+	s = admission_status_of(trust, &claim);
+	if (admission_relies_on_ticket(trust, &claim, s) &&
+	    ticket_names_refuse_announcement(trust, &claim, a))
+		s = HOST_NAME_IN_USE;
+	news.member = claim.name;
+	news.why = admission_status_reason(s);
+	if (s == HOST_ADMITTED) {
+		keep_announced_admission(trust, &claim);
+		if (announcement_valid(at, meta->p, meta->len)) {
+			if (admission_relies_on_ticket(trust, &claim, s))
+				ticket_names_remove_holder(trust, &claim, at);
+			return true;
+		}
+		news.why = "it has not signed this announcement";
+		s = HOST_UNSIGNED;
+	}
+	if (admission_allows_member(trust, s)) {
+		log_warnx("%s is a member, although %s (--admission warn)"
+			  "\tevent=unadmitted member=%s",
+		    claim.name, news.why, claim.name);
+		return true;
+	}
+	/* Until its first exchange a new host may lack the id of the mesh. */
+	if (s == HOST_UNSIGNED && claim.sig.kind != RECORD_NONE &&
+	    claim.sig.kind != RECORD_V1_ADMISSION && !trust->mesh->has_id)
+		news.level = LOG_L_INFO;
+	else if (!is_warning_due(trust, name, s))
+		news.level = LOG_L_DEBUG;
+	trust->admit.refused_announcement = true;
+	event_sayf(&news, "%s refused: %s", claim.name, news.why);
+	return false;
+}

@@ -1,0 +1,262 @@
+/*
+ * Answering the administrator's commands once the members have confirmed them. A member
+ * accepts a cluster key only if it knows the same expulsions as the key's maker. So a
+ * member that announces the new key has confirmed the expulsion too.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/trust/trust_int.h"
+
+#define RESEND_INTERVAL (500 * US_PER_MS)
+#define ANSWER_MAX	1800
+
+/* Which online members have confirmed a removal, and which will not enforce it. */
+struct confirmations {
+	unsigned confirmed;
+	struct name_list unconfirmed;
+	struct name_list only_warn; /* these have --admission warn */
+	struct name_list without_admission; /* these never confirm */
+};
+
+static void __attribute__((format(printf, 2, 3)))
+append(char text[ANSWER_MAX], const char *fmt, ...)
+{
+	const size_t len = strlen(text);
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text + len, ANSWER_MAX - len, fmt, ap);
+	va_end(ap);
+}
+
+bool
+is_removal(const struct record *r)
+{
+	return r->sig.kind != RECORD_ADMISSION && r->sig.kind != RECORD_TICKET;
+}
+
+/* With resend, each member that lacks the key gets it directly and is asked to confirm:
+ * in a large mesh gossip would take longer than the command waits. */
+static void
+count_confirmations(
+    struct trust *trust, struct confirmations *tally, bool resend)
+{
+	const struct member_table *t = trust_members(trust);
+	const bool exposed = cluster_key_is_exposed(trust);
+	unsigned i;
+
+	memset(tally, 0, sizeof(*tally));
+	if (trust->conf->admission != ADMISSION_REQUIRE)
+		name_list_add(&tally->only_warn, trust->self->name);
+	for (i = 0; i < t->n; i++) {
+		const struct member *mb = t->list[i];
+
+		if (!is_other_online_member(mb))
+			continue;
+		if (!member_has_caps(mb, META_ADMITS)) {
+			name_list_add(&tally->without_admission, mb->name);
+			continue;
+		}
+		if (member_supports_records(mb) &&
+		    !member_has_caps(mb, META_REQUIRES))
+			name_list_add(&tally->only_warn, mb->name);
+		if (!exposed && !member_lacks_current_key(trust, mb)) {
+			tally->confirmed++;
+			continue;
+		}
+		name_list_add(&tally->unconfirmed, mb->name);
+		if (!resend)
+			continue;
+		key_rotation_send(trust, mb);
+		summaries_send_to(trust, mb, true);
+	}
+}
+
+static void
+append_rejoin_warnings(struct trust *trust, const struct waiting_command *w,
+    const struct confirmations *tally, char text[ANSWER_MAX])
+{
+	const struct record *ticket = find_ticket(trust, w->ticket);
+	char id[TICKET_ID_TEXT];
+
+	if (w->name_was_known || ticket != NULL)
+		name_list_append(text, ANSWER_MAX,
+		    "it can return under a different name at the members with "
+		    "--admission warn",
+		    &tally->only_warn);
+	if (ticket != NULL && ticket->sig.kind == RECORD_TICKET)
+		append(text,
+		    "; it can return under a different name with its ticket, "
+		    "which `wesher expel --ticket %s --keep` ends",
+		    ticket_id_str(w->ticket, id));
+}
+
+static void
+append_result(const struct record *r, char text[ANSWER_MAX])
+{
+	char id[TICKET_ID_TEXT];
+
+	switch (r->sig.kind) {
+	case RECORD_TICKET:
+	case RECORD_TICKET_END:
+		append(text, "the ticket %s for %s is %s",
+		    ticket_id_str(ticket_id(r->subject.signing), id), r->name,
+		    r->sig.kind == RECORD_TICKET ? "valid" : "ended");
+		break;
+	case RECORD_SUCCESSION:
+		append(text, "the administrator's key is replaced");
+		break;
+	case RECORD_UPGRADE:
+		append(text,
+		    "the mesh has stopped accepting version 1 signatures");
+		break;
+	default:
+		append(text, "%s is %s", r->name,
+		    r->sig.kind == RECORD_ADMISSION ? "admitted" : "expelled");
+	}
+}
+
+/* Has a newer record for the same name overridden r? Another member may have held that
+ * record before this host learned of it. */
+static bool
+is_superseded(const struct trust *trust, const struct record *r)
+{
+	const struct record *now = find_record(trust, r->name);
+
+	if (r->sig.kind == RECORD_EXPULSION)
+		return now == NULL || now->sig.kind != RECORD_EXPULSION;
+	return r->sig.kind == RECORD_ADMISSION &&
+	       (now == NULL || now->sig.kind != RECORD_ADMISSION ||
+		   !is_same_identity(&now->subject, &r->subject));
+}
+
+/* The answer_ functions return false while the command must wait. */
+static bool
+answer_removal(
+    struct trust *trust, int64_t now, const struct waiting_command *w)
+{
+	const bool is_host = w->record.sig.kind == RECORD_EXPULSION ||
+			     w->record.sig.kind == RECORD_V1_EXPULSION;
+	char text[ANSWER_MAX] = "";
+	struct confirmations tally;
+	bool alone;
+
+	count_confirmations(trust, &tally, now >= w->resend_at);
+	if ((tally.unconfirmed.n > 0 || trust->rotation.key_is_unsaved) &&
+	    now < w->deadline)
+		return false;
+	alone = tally.confirmed == 0 &&
+		tally.unconfirmed.n + tally.without_admission.n > 0;
+	append_result(&w->record, text);
+	if (alone)
+		append(text, " only on this host, since no other member has "
+			     "confirmed it");
+	if (trust->rotation.key_is_unsaved)
+		append(text, "; this host cannot save that: see its log");
+	if (is_host && !w->name_was_known)
+		append(text, "; no member has that name");
+	name_list_append(text, ANSWER_MAX,
+	    "still without that or the new cluster key", &tally.unconfirmed);
+	name_list_append(text, ANSWER_MAX,
+	    "these run without admission and ignore that",
+	    &tally.without_admission);
+	if (!alone && tally.confirmed == 0)
+		append(text,
+		    "; no other member is alive: each learns it when it "
+		    "reaches this host");
+	if (is_host)
+		append_rejoin_warnings(trust, w, &tally, text);
+	if (w->nexpulsions > (unsigned)is_host)
+		append(text, "; further names that are expelled: %u",
+		    w->nexpulsions - is_host);
+	self_command_done(trust->self, w->id,
+	    !alone && !trust->rotation.key_is_unsaved, text);
+	return true;
+}
+
+/* An invited host confirms its admission by becoming a member. A ticket, this host
+ * itself and a device of this gateway need no confirmation. */
+static bool
+answer_admission(
+    struct trust *trust, int64_t now, const struct waiting_command *w)
+{
+	const struct record *r = &w->record;
+	const struct member *mb = find_member(trust, r->name);
+	char text[ANSWER_MAX] = "";
+	struct record claim = {0};
+	bool is_confirmed;
+
+	if (mb != NULL && mb->state <= MEMBER_SUSPECT)
+		claim_of_member(mb, &claim);
+	is_confirmed = r->sig.kind == RECORD_TICKET ||
+		       (mb != NULL && mb->is_self) ||
+		       memcmp(r->subject.signing, trust->self->id.wireguard,
+			   WG_KEY_LEN) == 0 ||
+		       is_same_identity(&claim.subject, &r->subject);
+	if (!is_confirmed && now < w->deadline)
+		return false;
+	if (mb != NULL && mb->is_self &&
+	    trust->admit.refusal == HOST_OF_OTHER_MESH) {
+		self_command_done(trust->self, w->id, false,
+		    "the members refuse this host, since it has the records of "
+		    "a different mesh: start it with --init and begin again, "
+		    "or invite it");
+		return true;
+	}
+	append_result(r, text);
+	if (!is_confirmed)
+		append(text,
+		    ", but has not joined yet: see `wesher status` there");
+	self_command_done(trust->self, w->id, true, text);
+	return true;
+}
+
+static bool
+answer_command(
+    struct trust *trust, int64_t now, const struct waiting_command *w)
+{
+	char text[ANSWER_MAX] = "";
+
+	if (!is_superseded(trust, &w->record))
+		return is_removal(&w->record) ? answer_removal(trust, now, w)
+					      : answer_admission(trust, now, w);
+	append(text,
+	    "the mesh has a later signature for %s, so this one has no effect: "
+	    "run the command again",
+	    w->record.name);
+	self_command_done(trust->self, w->id, false, text);
+	return true;
+}
+
+void
+confirm_answer_commands(struct trust *trust, int64_t now)
+{
+	struct publish *p = &trust->publish;
+	unsigned i = 0;
+
+	while (i < p->nwaiting) {
+		struct waiting_command *w = &p->waiting[i];
+
+		if (answer_command(trust, now, w)) {
+			*w = p->waiting[--p->nwaiting];
+			continue;
+		}
+		if (now >= w->resend_at)
+			w->resend_at = now + RESEND_INTERVAL;
+		i++;
+	}
+}
+
+int64_t
+confirm_deadline(const struct publish *p)
+{
+	int64_t d = NEVER;
+	unsigned i;
+
+	for (i = 0; i < p->nwaiting; i++)
+		d = earlier(d,
+		    earlier(p->waiting[i].deadline, p->waiting[i].resend_at));
+	return d;
+}

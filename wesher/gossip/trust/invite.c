@@ -1,0 +1,313 @@
+/*
+ * Both sides of an invitation. Any holder of the cluster key can send a request. Only
+ * the command that made the invitation can check whether the sender really has the
+ * invitation.
+ */
+#include <stdio.h>
+
+#include <jansson.h>
+#include <sodium.h>
+
+#include "common/log.h"
+#include "wesher/shared/lib/lib.h"
+#include "wesher/gossip/trust/trust_int.h"
+
+/* A host that has an admission still requests a new one for this long after its
+ * start, because it may have been expelled. */
+#define READMISSION_PERIOD    (60 * US_PER_S)
+#define REQUEST_INTERVAL      (1 * US_PER_S)
+#define REQUEST_INTERVAL_LATE (10 * US_PER_S)
+
+/*
+ * Returns the public keys for which the invitation requests an admission. They may
+ * differ from self->id, because this host keeps its saved signing key until it is
+ * admitted.
+ */
+static struct identity
+invited_identity(const struct trust *trust)
+{
+	struct identity id = trust->self->id;
+
+	invite_signing_key(&trust->conf->invitation, id.signing);
+	return id;
+}
+
+static struct invite_request
+own_request(const struct trust *trust)
+{
+	struct invite_request r = {.id = invited_identity(trust)};
+
+	memcpy(r.proof, trust->conf->invitation.proof, sizeof(r.proof));
+	strlcpy(r.name, trust->self->name, sizeof(r.name));
+	return r;
+}
+
+/* A new ticket replaces this host's earlier ticket, which may have expired or be ended
+ * soon. */
+static bool
+renews_ticket(const struct trust *trust)
+{
+	const struct conf_invitation *i = &trust->conf->invitation;
+	const struct record *ticket = find_ticket(
+	    trust, i->admission.sig.number);
+
+	return i->is_new && trust->mesh->own.sig.kind == RECORD_BY_TICKET &&
+	       ticket != NULL && ticket->sig.kind == RECORD_TICKET;
+}
+
+/* A ticket that is still in the options must not displace an admission that came later. */
+static void
+adopt_ticket(struct trust *trust)
+{
+	const struct conf_invitation *i = &trust->conf->invitation;
+	struct record *own = &trust->mesh->own;
+
+	(void)records_learn(trust, &i->ticket, false);
+	if ((admit_self_is_signed(trust) && !renews_ticket(trust)) ||
+	    (!i->is_new && strcmp(own->name, i->admission.name) == 0 &&
+		memcmp(own->subject.wireguard, i->admission.subject.wireguard,
+		    WG_KEY_LEN) == 0))
+		return;
+	admit_use_seed(trust, i->seed);
+	*own = i->admission;
+	trust->state->admission.time = 0;
+}
+
+void
+invite_prepare(struct trust *trust)
+{
+	const struct conf_invitation *i = &trust->conf->invitation;
+	struct identity id;
+
+	if (!i->is_set)
+		return;
+	if (i->ticket.sig.kind == RECORD_TICKET) {
+		adopt_ticket(trust);
+		return;
+	}
+	id = invited_identity(trust);
+	trust->invite.is_pending = !is_same_identity(&id, &trust->self->id) ||
+				   !admit_has_admission(trust);
+}
+
+bool
+invite_is_pending(const struct trust *trust)
+{
+	return trust->invite.is_pending;
+}
+
+bool
+invite_uses_enrolment(const struct trust *trust)
+{
+	return trust->invite.is_pending && trust->mesh->has_id;
+}
+
+size_t
+invite_encode_request(const struct trust *trust, uint8_t b[INVITEE_REQUEST_MAX])
+{
+	const struct invite_request r = own_request(trust);
+
+	return invitee_request_put(&r, trust->conf->invitation.by, b);
+}
+
+bool
+invite_adopt_identity(struct trust *trust, const struct identity *id)
+{
+	struct identity invited;
+
+	if (trust->conf->invitation.by[0] == '\0' ||
+	    is_same_identity(id, &trust->self->id))
+		return false;
+	invited = invited_identity(trust);
+	if (!is_same_identity(id, &invited))
+		return false;
+	trust->invite.is_pending = false;
+	trust->invite.request_at = NEVER;
+	admit_use_seed(trust, trust->conf->invitation.seed);
+	return true;
+}
+
+void
+invite_start(struct trust *trust, int64_t now)
+{
+	trust->invite.request_at = trust->invite.is_pending ? now : NEVER;
+}
+
+/* An inviter of an older release takes requests only by UDP, and only directly. */
+static void
+send_request(struct trust *trust)
+{
+	struct self *self = trust->self;
+	const char *by = trust->conf->invitation.by;
+	const struct member *mb = find_member(trust, by);
+	const struct ipport *joined_at = &trust->join->inviter_at;
+	const struct invite_request request = own_request(trust);
+	uint8_t b[INVITE_REQUEST_MAX];
+	struct ipport at;
+
+	if (mb == NULL)
+		return;
+	member_ipport(mb, &at);
+	other_family_to(self, &at);
+	self->ops.send(&at, b, invite_request_put(&request, b));
+	/* An inviter behind NAT announces its private address until a member has told
+	 * it its public address, so also try the address at which it was joined. */
+	if (joined_at->ip.len != 0 && ipport_cmp(joined_at, &at) != 0)
+		self->ops.send(joined_at, b, invite_request_put(&request, b));
+}
+
+void
+invite_tick(struct trust *trust, int64_t now)
+{
+	struct invite *i = &trust->invite;
+	const int64_t waited = now - trust->self->started;
+
+	if (i->request_at > now)
+		return;
+	i->request_at = now + (waited > READMISSION_PERIOD
+				      ? REQUEST_INTERVAL_LATE
+				      : REQUEST_INTERVAL);
+	/* The invitation's proof covers the former WireGuard key, which was replaced
+	 * because a clone had it too. */
+	if (trust->join->key_conflict.rekey_requested)
+		log_warnx("cannot use the invitation with the new WireGuard "
+			  "key; restart wesher with the same invitation");
+	else if (waited <= READMISSION_PERIOD || !admit_self_is_signed(trust)) {
+		send_request(trust);
+		return;
+	}
+	i->is_pending = false;
+	i->request_at = NEVER;
+}
+
+static void
+send_admission(struct trust *trust, const struct invited_host *h)
+{
+	uint8_t b[INVITE_REPLY_LEN];
+
+	trust->self->ops.send(&h->at, b, invite_reply_put(&h->admission, b));
+}
+
+static bool
+is_same_request(const struct invite_request *a, const struct invite_request *b)
+{
+	return strcmp(a->name, b->name) == 0 &&
+	       is_same_identity(&a->id, &b->id) &&
+	       memcmp(a->proof, b->proof, sizeof(a->proof)) == 0;
+}
+
+void
+invite_recv_request(struct trust *trust, const struct ipport *from,
+    const struct invite_request *r)
+{
+	struct invited_host *h = trust->invite.host;
+	struct invited_host entry = {.request = *r, .at = *from};
+	unsigned i = 0;
+
+	while (i < INVITED_HOSTS_MAX - 1 && !is_same_request(&h[i].request, r))
+		i++;
+	if (is_same_request(&h[i].request, r) && h[i].admission.time != 0) {
+		entry.admission = h[i].admission;
+		send_admission(trust, &entry); /* the first reply was lost */
+	}
+	memmove(&h[1], &h[0], i * sizeof(*h));
+	h[0] = entry;
+}
+
+const struct record *
+invite_recv_stream_request(struct trust *trust, const struct ipport *from,
+    const struct invite_request *r, const char *by)
+{
+	const struct record *admission = find_record(trust, r->name);
+	const struct member *mb = find_member(trust, by);
+	uint8_t b[INVITE_REQUEST_MAX];
+
+	if (admission != NULL && admission->sig.kind == RECORD_ADMISSION &&
+	    is_same_identity(&admission->subject, &r->id))
+		return admission;
+	if (mb != NULL && mb->is_self)
+		invite_recv_request(trust, from, r);
+	else if (mb != NULL && mb->state <= MEMBER_SUSPECT)
+		self_send(trust->self, &mb->at, b, invite_request_put(r, b));
+	return NULL;
+}
+
+void
+invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a)
+{
+	struct identity id;
+
+	if (!trust->invite.is_pending || trust->mesh->v1_ended)
+		return;
+	id = invited_identity(trust);
+	if (admission_valid(&trust->admins, a, &id, trust->self->name,
+		strlen(trust->self->name)) &&
+	    invite_adopt_identity(trust, &id))
+		adopt_own_v1_admission(trust, now, a);
+}
+
+void
+invite_deliver(struct trust *trust, const struct record *r)
+{
+	struct invited_host *h;
+
+	if (r->sig.kind != RECORD_ADMISSION || !r->sig.has_v1_sig)
+		return;
+	for (h = trust->invite.host; h < trust->invite.host + INVITED_HOSTS_MAX;
+	     h++)
+		if (strcmp(h->request.name, r->name) == 0 &&
+		    is_same_identity(&h->request.id, &r->subject)) {
+			h->admission = record_v1_admission(r);
+			send_admission(trust, h);
+		}
+}
+
+char *
+invite_requests_json(const struct trust *trust)
+{
+	json_t *list = json_array(), *doc;
+	char key[BASE64_SIZE(sizeof(struct identity))], mac[64], *text;
+	unsigned i;
+
+	for (i = 0; i < INVITED_HOSTS_MAX; i++) {
+		const struct invite_request *h = &trust->invite.host[i].request;
+
+		if (h->name[0] == '\0')
+			continue;
+		sodium_bin2base64(key, sizeof(key), (const uint8_t *)&h->id,
+		    sizeof(h->id), BASE64);
+		sodium_bin2base64(
+		    mac, sizeof(mac), h->proof, sizeof(h->proof), BASE64);
+		json_array_append_new(
+		    list, json_pack("{s:o, s:s, s:s}", "name",
+			      json_text(h->name), "key", key, "proof", mac));
+	}
+	doc = json_pack("{s:o}", "invited", list);
+	text = json_dumps(doc, JSON_COMPACT);
+	json_decref(doc);
+	return text;
+}
+
+bool
+invite_command(struct trust *trust, const char *text, char *reply, size_t len)
+{
+	struct invited_host *h = trust->invite.host;
+	struct admission a;
+	const char *name = admission_parse(text, &a);
+
+	while (name != NULL && h < trust->invite.host + INVITED_HOSTS_MAX &&
+	       !admission_valid(&trust->admins, &a, &h->request.id,
+		   h->request.name, strlen(h->request.name)))
+		h++;
+	if (name == NULL || h == trust->invite.host + INVITED_HOSTS_MAX) {
+		strlcpy(reply,
+		    "no host asks for that admission, or no key of --admin-key "
+		    "has signed it",
+		    len);
+		return false;
+	}
+	h->admission = a;
+	send_admission(trust, h);
+	snprintf(reply, len, "%s is admitted", name);
+	return true;
+}

@@ -1,0 +1,567 @@
+/*
+ * Checking and publishing the records of the administrator's commands. The records come
+ * from root, but may have been signed on a different machine or long ago. Everything is
+ * checked before anything changes.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "wesher/gossip/peers/peers.h"
+#include "wesher/gossip/trust/trust_int.h"
+
+/* Equals the number of control socket connections that root can have open. */
+#define PUBLISH_WAITING_MAX 20
+
+/* The control socket closes after ten seconds. */
+#define CONFIRM_TIMEOUT (9 * US_PER_S)
+/* Staged records older than this were left by an interrupted command, and are
+ * discarded. */
+#define STAGED_TIMEOUT (10 * US_PER_S)
+
+struct command_check {
+	struct trust *trust;
+	/* The administrators' keys once the command's records are applied. */
+	struct admins admins;
+	bool replace;
+	bool restates_records; /* the command re-signs existing records */
+	const struct record *r; /* the record that is being checked */
+	struct waiting_command w;
+	/* r is a version 1 expulsion that is dated before the host's admission. */
+	bool predates_admission;
+	/* A member to name in the refusal: its name resembles r's, or it blocks the
+	 * upgrade. */
+	char member_name[NAME_MAX_LEN + 1];
+	char *reply;
+	size_t len;
+};
+
+/* Put the reason into the command's reply. Returns false. */
+static bool __attribute__((format(printf, 2, 3)))
+refuse(struct command_check *c, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(c->reply, c->len, fmt, ap);
+	va_end(ap);
+	return false;
+}
+
+static void
+clear_staged(struct publish *p)
+{
+	free(p->staged);
+	p->staged = NULL;
+	p->nstaged = 0;
+}
+
+void
+publish_free(struct publish *p)
+{
+	clear_staged(p);
+	free(p->waiting);
+}
+
+bool
+publish_skip_replace(const char **text)
+{
+	static const char word[] = "replace ";
+
+	if (strncmp(*text, word, sizeof(word) - 1) != 0)
+		return false;
+	*text += sizeof(word) - 1;
+	return true;
+}
+
+static bool
+stage_record(struct publish *p, int64_t now, const struct record *r)
+{
+	struct record *more;
+
+	if (now - p->staged_at > STAGED_TIMEOUT)
+		clear_staged(p);
+	p->staged_at = now;
+	if (p->nstaged == RECORDS_TOTAL_MAX ||
+	    (more = reallocarray(p->staged, p->nstaged + 1, sizeof(*r))) ==
+		NULL)
+		return false;
+	p->staged = more;
+	more[p->nstaged++] = *r;
+	return true;
+}
+
+bool
+publish_stage(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	const char *why = NULL;
+	struct record r;
+
+	if (!record_parse(text, &r) || r.sig.kind == RECORD_NONE ||
+	    r.sig.kind > RECORD_UPGRADE)
+		why = "expected a line of `wesher admit`";
+	else if (!stage_record(&trust->publish, now, &r))
+		why = "out of memory, or more records than a mesh can have";
+	if (why != NULL)
+		clear_staged(&trust->publish);
+	strlcpy(reply, why != NULL ? why : "staged", len);
+	return why == NULL;
+}
+
+/* Do the names differ only by case, or because one has a domain? */
+static bool
+is_similar_name(const char *a, const char *b)
+{
+	const size_t n = strcspn(a, ".");
+
+	return strncasecmp(a, b, n) == 0 && (b[n] == '\0' || b[n] == '.');
+}
+
+static void
+match_expelled_name(struct command_check *c, const char *name)
+{
+	if (strcmp(name, c->r->name) == 0)
+		c->w.name_was_known = true;
+	else if (is_similar_name(name, c->r->name))
+		strlcpy(c->member_name, name, sizeof(c->member_name));
+}
+
+static void
+note_expelled_host(void *arg, const struct known_host *h)
+{
+	struct command_check *c = arg;
+
+	match_expelled_name(c, h->claim.name);
+	if (strcmp(h->claim.name, c->r->name) != 0)
+		return;
+	if (h->claim.sig.kind == RECORD_BY_TICKET)
+		c->w.ticket = h->claim.sig.number;
+	c->predates_admission |= c->r->sig.kind == RECORD_V1_EXPULSION &&
+				 h->claim.sig.time > c->r->sig.time;
+}
+
+/* An IP address, a list, a pattern or a ticket's id cannot be the name of a future
+ * host. */
+static bool
+may_be_host_name(const struct record_set *s, const char *name)
+{
+	char id[TICKET_ID_TEXT];
+	struct ipaddr ip;
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_TICKET &&
+		    strcmp(
+			name, ticket_id_str(ticket_id(s->v[i]->subject.signing),
+				  id)) == 0)
+			return false;
+	return strpbrk(name, "*, /") == NULL && ipaddr_parse(name, &ip) == -1;
+}
+
+/* Returns the id of a ticket that allows this name, or 0. A stopped host that the
+ * members have forgotten could still rejoin with that ticket. */
+static uint64_t
+ticket_covering(const struct trust *trust, const char *name)
+{
+	const struct record_set *s = &trust->mesh->records;
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_TICKET &&
+		    ticket_covers(s->v[i]->name, name))
+			return ticket_id(s->v[i]->subject.signing);
+	return 0;
+}
+
+static bool
+check_expulsion(struct command_check *c)
+{
+	const struct trust *trust = c->trust;
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_hosts *old = &trust->state->expelled;
+	const char *name = c->r->name;
+	size_t i;
+
+	/* An expelled host must not be the one that generates the next cluster key. */
+	if (strcmp(name, trust->self->name) == 0)
+		return refuse(
+		    c, "that is this host: expel it on another member");
+	c->w.name_was_known = false;
+	c->w.ticket = 0;
+	c->member_name[0] = '\0';
+	admission_each_host(trust, note_expelled_host, c);
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_ADMISSION ||
+		    (s->v[i]->sig.kind == RECORD_EXPULSION &&
+			strcmp(s->v[i]->name, name) == 0 &&
+			!check_is_zero(
+			    &s->v[i]->subject, sizeof(struct identity))))
+			match_expelled_name(c, s->v[i]->name);
+	if (!c->w.name_was_known && c->member_name[0] != '\0')
+		return refuse(c,
+		    "no member is named %s, but one is named %s: give its "
+		    "exact name",
+		    name, c->member_name);
+	if (!c->w.name_was_known && !may_be_host_name(s, name))
+		return refuse(c,
+		    "no member is named \"%s\": give one name that `wesher "
+		    "members` lists, or end a ticket with --ticket",
+		    name);
+	if (!c->w.name_was_known)
+		c->w.ticket = ticket_covering(trust, name);
+	if (c->predates_admission)
+		return refuse(c, "its admission has a time in the future: "
+				 "check the clock of this host");
+	if (c->r->sig.has_v1_sig && old->n == EXPELLED_MAX &&
+	    expelled_find(old, name, strlen(name)) == NULL)
+		return refuse(c,
+		    "cannot expel %s: the limit of 1,024 expelled names is "
+		    "reached; `wesher admin upgrade` raises it",
+		    name);
+	return true;
+}
+
+static const struct member *
+online_member_with_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+{
+	const struct member *mb = peers_with_key(trust->self->peers, key);
+
+	if (memcmp(key, trust->self->id.wireguard, WG_KEY_LEN) == 0)
+		return find_member(trust, trust->self->name);
+	return mb != NULL && mb->state <= MEMBER_SUSPECT ? mb : NULL;
+}
+
+static bool
+check_admission(struct command_check *c)
+{
+	struct trust *trust = c->trust;
+	const struct record *r = c->r;
+	const struct member *mb = find_member(trust, r->name);
+	const struct member *key_holder;
+	const char *taken = names_refuse_admission(trust, r);
+	struct record holder;
+
+	if (taken != NULL)
+		return refuse(c,
+		    "%s differs only in letter case from %s: choose a "
+		    "different name, or run `wesher expel %s` first",
+		    r->name, taken, taken);
+	if (mb != NULL && mb->is_self) {
+		if (!is_same_identity(&r->subject, &trust->self->id))
+			return refuse(c, "this host has other keys: begin "
+					 "again with `wesher request`");
+		return c->replace ||
+		       admit_name_is_free(trust, c->reply, c->len);
+	}
+	if (!c->replace &&
+	    (key_holder = online_member_with_key(
+		 trust, r->subject.wireguard)) != NULL &&
+	    key_holder != mb)
+		return refuse(c,
+		    "%s has the WireGuard key of %s, as a copy of a disk has: "
+		    "start it with --init and a new invitation",
+		    r->name, key_holder->name);
+	if (mb == NULL || mb->state > MEMBER_SUSPECT || c->replace)
+		return true;
+	claim_of_member(mb, &holder);
+	if (memcmp(holder.subject.wireguard, r->subject.wireguard,
+		WG_KEY_LEN) != 0 &&
+	    admission_status_of(trust, &holder) == HOST_ADMITTED)
+		return refuse(c,
+		    "a different host is online as %s: rename the new "
+		    "host, or replace that one with --replace",
+		    r->name);
+	return true;
+}
+
+static bool
+is_staged(
+    const struct command_check *c, enum record_kind kind, const char *name)
+{
+	const struct publish *p = &c->trust->publish;
+	size_t i;
+
+	for (i = 0; i < p->nstaged; i++)
+		if (p->staged[i].sig.kind == kind &&
+		    strcmp(p->staged[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+static bool
+check_ticket_end(struct command_check *c)
+{
+	const struct signature *own = &c->trust->mesh->own.sig;
+
+	if (is_staged(c, RECORD_ADMISSION, c->trust->self->name))
+		return true;
+	if (own->kind == RECORD_BY_TICKET &&
+	    own->number == ticket_id(c->r->subject.signing))
+		return refuse(c,
+		    "this host joined with that ticket: end it on a "
+		    "different member, or give --keep");
+	return true;
+}
+
+static void
+note_v1_only_member(void *arg, const struct known_host *h)
+{
+	struct command_check *c = arg;
+
+	if (h->is_alive && h->knows_only_v1 && (h->caps & META_ADMITS) &&
+	    !is_staged(c, RECORD_EXPULSION, h->claim.name))
+		strlcpy(c->member_name, h->claim.name, sizeof(c->member_name));
+}
+
+static bool
+check_upgrade(struct command_check *c)
+{
+	if (is_staged(c, RECORD_EXPULSION, c->trust->self->name))
+		return refuse(c, "that would expel this host: run the command "
+				 "on another member");
+	admission_each_host(c->trust, note_v1_only_member, c);
+	if (c->member_name[0] != '\0')
+		return refuse(c,
+		    "%s has 0.1.0, which knows only version 1 signatures: "
+		    "upgrade wesher there first, or expel it",
+		    c->member_name);
+	return true;
+}
+
+/* Does the stored record of the same slot beat the command's record? */
+static bool
+is_outdated(const struct command_check *c, const struct record *rival)
+{
+	const struct signature *sig = &c->r->sig;
+
+	if (!c->restates_records)
+		return !record_supersedes(c->r, rival);
+	/* A record that is signed again may equal the stored record. */
+	if (rival->sig.number == sig->number)
+		return rival->sig.kind > sig->kind;
+	/* A retired key cannot hold back its successor with a thief's number. */
+	if (record_number_exceeds(rival->sig.number, RECORD_SEQUENCE_MAX) &&
+	    !admins_have(&c->admins, rival->sig.signer))
+		return false;
+	return rival->sig.number > sig->number;
+}
+
+static bool
+check_signature(struct command_check *c)
+{
+	const struct membership *m = c->trust->mesh;
+	const struct record *r = c->r, *rival;
+
+	if (r->sig.kind == RECORD_V1_EXPULSION) {
+		if (m->v1_ended)
+			return refuse(c,
+			    "it has a version 1 signature, which this mesh has "
+			    "stopped accepting: upgrade the command wesher");
+		return record_v1_sig_is_valid(&c->admins, r) ||
+		       refuse(c, "no key of --admin-key has signed it");
+	}
+	if (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0)
+		return refuse(c, "it is signed for a different mesh: sign a "
+				 "new request; a host changes its mesh only by "
+				 "an invitation, or with --init");
+	rival = record_set_same_slot(&m->records, r);
+	if (rival != NULL && memcmp(&rival->sig, &r->sig, sizeof(r->sig)) == 0)
+		return true;
+	if (!record_valid(r->sig.kind == RECORD_SUCCESSION ? &c->trust->admins
+							   : &c->admins,
+		r) ||
+	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&c->admins, r)))
+		return refuse(c, "no key of --admin-key has signed it, or that "
+				 "key was replaced");
+	if (rival != NULL && is_outdated(c, rival))
+		return refuse(c,
+		    "the mesh has a later record%s%s: sign a new request",
+		    r->name[0] != '\0' ? " for " : "", r->name);
+	/* Space beyond RECORDS_MAX is reserved for removals, so refuse new admissions
+	 * and tickets. */
+	if (rival == NULL && m->records.n >= RECORDS_MAX &&
+	    (r->sig.kind == RECORD_ADMISSION || r->sig.kind == RECORD_TICKET))
+		return refuse(c, "the limit of 16,384 records is reached");
+	if (!record_set_has_room(&m->records, r))
+		return refuse(c,
+		    "the limit of 16,384 records is reached, and so is that of "
+		    "1,024 further removals: end the host's ticket instead");
+	return true;
+}
+
+static bool
+check_record(struct command_check *c)
+{
+	if (!check_signature(c))
+		return false;
+	if (c->r->sig.kind == RECORD_UPGRADE)
+		return check_upgrade(c);
+	if (c->restates_records)
+		return true;
+	switch (c->r->sig.kind) {
+	case RECORD_ADMISSION:
+		return check_admission(c);
+	case RECORD_EXPULSION:
+	case RECORD_V1_EXPULSION:
+		c->w.nexpulsions++;
+		return check_expulsion(c);
+	case RECORD_TICKET_END:
+		return check_ticket_end(c);
+	case RECORD_TICKET:
+		return !records_need_v1(c->trust) ||
+		       refuse(c, "tickets do not work while the mesh accepts "
+				 "version 1 signatures: see `wesher "
+				 "admin upgrade`");
+	default:
+		return refuse(c, "the records are incomplete: give all lines "
+				 "of `wesher admit`");
+	}
+}
+
+/* Choose the record that the command's reply describes: the last removal, since
+ * members must confirm it, or else the last record. */
+static const struct record *
+record_to_report(const struct publish *p)
+{
+	size_t i;
+
+	for (i = p->nstaged; i-- > 0;)
+		if (is_removal(&p->staged[i]))
+			return &p->staged[i];
+	return &p->staged[p->nstaged - 1];
+}
+
+static bool
+check_all(struct command_check *c)
+{
+	const struct publish *p = &c->trust->publish;
+	const struct record *end = p->staged + p->nstaged;
+	const enum admission_status own = admit_own_status(c->trust);
+
+	if (c->admins.n == 0)
+		return refuse(c, "this host has no --admin-key");
+	for (c->r = p->staged; c->r < end; c->r++) {
+		c->restates_records |= c->r->sig.kind == RECORD_UPGRADE;
+		if (c->r->sig.kind == RECORD_SUCCESSION)
+			(void)admins_replace(&c->admins, c->r->sig.signer,
+			    c->r->subject.signing);
+	}
+	if (is_removal(record_to_report(p)) &&
+	    !admission_allows_member(c->trust, own))
+		return refuse(c,
+		    "the members ignore this host, since %s: run the command "
+		    "on a member, or see `wesher help request`",
+		    admission_status_reason(own));
+	for (c->r = p->staged; c->r < end; c->r++)
+		if (!check_record(c))
+			return false;
+	return true;
+}
+
+/*
+ * Store a replacement of the administrator's key first, since the new key signed the
+ * other records. RECORD_UPGRADE comes next, since it decides which signatures are
+ * valid.
+ */
+static bool
+store_staged_records(struct trust *trust)
+{
+	const struct publish *p = &trust->publish;
+	static const uint8_t first[] = {RECORD_SUCCESSION, RECORD_UPGRADE};
+	bool ok = true;
+	size_t i, pass;
+
+	for (pass = 0; pass <= sizeof(first); pass++)
+		for (i = 0; i < p->nstaged; i++)
+			if (pass == sizeof(first) ||
+			    p->staged[i].sig.kind == first[pass])
+				ok &= records_learn(trust, &p->staged[i],
+					  false) != LEARNED_NO_ROOM;
+	return ok;
+}
+
+static bool
+apply_staged_records(struct command_check *c, int64_t now)
+{
+	struct trust *trust = c->trust;
+	struct publish *p = &trust->publish;
+	const struct member_table *t = trust_members(trust);
+	const bool learned = store_staged_records(trust);
+	unsigned i;
+
+	records_apply_changes(trust, now);
+	self_save(trust->self, SAVE_NOW);
+	if (!learned)
+		return refuse(c, "out of memory, or the limit of 32 keys is "
+				 "reached, or the new key was retired before");
+	c->w.record = *record_to_report(p);
+	for (i = 0; i < t->n; i++) {
+		summaries_send_to(trust, t->list[i], false);
+		v1_expulsions_send_missing(trust, t->list[i]);
+	}
+	invite_deliver(trust, &c->w.record);
+	return !is_removal(&c->w.record) ||
+	       key_rotation_after_removal(trust, now, c->reply, c->len);
+}
+
+static uint32_t
+publish_staged(
+    struct trust *trust, int64_t now, bool replace, char *reply, size_t len)
+{
+	struct publish *p = &trust->publish;
+	struct command_check c = {.trust = trust,
+	    .admins = trust->admins,
+	    .replace = replace,
+	    .reply = reply,
+	    .len = len};
+	bool ok;
+
+	if (p->waiting == NULL)
+		p->waiting = malloc(PUBLISH_WAITING_MAX * sizeof(*p->waiting));
+	if (p->waiting == NULL || p->nwaiting == PUBLISH_WAITING_MAX)
+		ok = REFUSE(
+		    reply, len, "too many commands are waiting; try again");
+	else
+		ok = check_all(&c) && apply_staged_records(&c, now);
+	clear_staged(p);
+	if (!ok)
+		return 0;
+	c.w.id = self_command_id(trust->self);
+	c.w.deadline = now + CONFIRM_TIMEOUT;
+	c.w.resend_at = now;
+	p->waiting[p->nwaiting++] = c.w;
+	return c.w.id;
+}
+
+uint32_t
+publish_command(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	const bool replace = publish_skip_replace(&text);
+
+	if (!publish_stage(trust, now, text, reply, len))
+		return 0;
+	return publish_staged(trust, now, replace, reply, len);
+}
+
+uint32_t
+publish_v1_expulsion(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	struct admission by;
+	struct record r;
+	const char *name = admission_parse(text, &by);
+
+	clear_staged(&trust->publish);
+	if (name == NULL || !check_name(name, strlen(name))) {
+		strlcpy(reply, "expected a time, a signature and a name", len);
+		return 0;
+	}
+	record_from_v1(&r, &by, &identity_none, name, strlen(name));
+	if (stage_record(&trust->publish, now, &r))
+		return publish_staged(trust, now, false, reply, len);
+	strlcpy(reply, "out of memory", len);
+	return 0;
+}

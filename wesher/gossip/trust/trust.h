@@ -1,0 +1,524 @@
+#ifndef WESHER_GOSSIP_TRUST_TRUST_H
+#define WESHER_GOSSIP_TRUST_TRUST_H
+
+/*
+ * trust/ decides which hosts may be members, and which cluster keys this host uses. The
+ * administrator signs records: admissions, expulsions, tickets and replacements of the
+ * administrator's key. Members keep these records, pass them on, and replace the cluster
+ * key after each removal. wesher-protocol(7) describes this under CLUSTER KEYS, ADMISSION
+ * and RECORDS.
+ *
+ * The sections follow the source files. struct trust and the entry points come last,
+ * because the struct embeds the state of each file.
+ */
+#include "common/sys/sys.h"
+#include "wesher/gossip/join/join.h"
+#include "wesher/gossip/self/self.h"
+#include "wesher/shared/state/state.h"
+
+struct trust;
+
+/* admission_status.c */
+
+/*
+ * Judge a host by the records that this host has: wesher-protocol(7), Who is admitted.
+ * A claim is a struct record with the name and the public keys of a host, and with the
+ * admission that the host presents. The function fills in the claim's mesh id and signer.
+ */
+enum admission_status
+admission_status_of(const struct trust *trust, struct record *claim);
+/* Does the option --admission let a host with this status be a member? */
+bool
+admission_allows_member(const struct trust *trust, enum admission_status s);
+/* Returns the status as a clause, such as "it is admitted", for the log and reports. */
+const char *admission_status_reason(enum admission_status s);
+
+/* Add to a tunnel request the signatures that wesher-priv needs but that are not in
+ * the member's metadata. */
+void admission_fill_chain(const struct trust *trust, struct priv_peer_set *p);
+/* Returns a nonzero hash of everything that wesher-priv uses to verify a host's
+ * admission. When the hash changes, the tunnel must be requested again. */
+uint32_t
+admission_chain_digest(const struct trust *trust, const struct record *claim);
+
+struct known_host {
+	/* Release 1.0 saved only the name and WireGuard key of a failed member. */
+	struct record claim;
+	const struct member *member; /* NULL: not in the member table */
+	bool is_self, is_alive;
+	/* The host's release has version 1 signatures, but no records. */
+	bool knows_only_v1;
+	uint32_t caps; /* the META_ capabilities that the host announces */
+};
+
+/* Visit this host, the members, the members of the last run and the failed members. */
+void admission_each_host(const struct trust *trust,
+    void (*visit)(void *arg, const struct known_host *h), void *arg);
+
+/* admit.c */
+
+/* These three implement the admission hooks of struct swim_ops: whether to accept an
+ * announcement, which of two announcements is newer, and signing this host's own. */
+bool admit_announcement(struct trust *trust, const struct swim_announcement *a);
+int admit_compare_announcements(
+    struct trust *trust, const struct member *mb, const struct slice *meta);
+void admit_sign_announcement(
+    struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len);
+/* Is the member admitted? Without --admin-key, every member is. */
+bool admit_is_signed(const struct trust *trust, const struct member *mb);
+/* Has the member proved its name, so that access rules for that name apply to it? */
+bool admit_name_is_verified(const struct trust *trust, const struct member *mb);
+/* May a member from the state file have a tunnel? */
+bool admit_allows_saved_member(
+    const struct trust *trust, const struct state_node *n);
+
+/* admit_self.c */
+
+#define REFUSAL_SLOTS 64
+
+struct admit {
+	/* This host's admission status, as it was last logged. */
+	enum admission_status logged_status;
+	/* Why a member refused this host, for reasons that the local records cannot
+	 * show, such as an expired ticket. HOST_ADMITTED: no such refusal. */
+	enum admission_status refusal;
+	char refused_by[NAME_MAX_LEN + 1]; /* the member that said so */
+	/* Since the start, a member has answered that this host is admitted. */
+	bool was_accepted;
+	/* According to the last member asked, a different online host has this name. */
+	bool duplicate_name_online;
+	/* This host has refused an announcement, which a later record may make valid. */
+	bool refused_announcement;
+	/* When to warn of a refused host again, by a hash of its name and status. */
+	int64_t warn_at[REFUSAL_SLOTS];
+};
+
+/* Without --admin-key this host is always admitted. */
+enum admission_status admit_own_status(const struct trust *trust);
+/* Returns why this host, whose status is s, is not admitted. */
+const char *
+admit_own_reason(const struct trust *trust, enum admission_status s);
+/* Has this host a ticket that has not expired by its own clock? */
+bool admit_own_ticket_is_current(const struct trust *trust);
+/* Does this host have an admission to announce, valid or not? */
+bool admit_has_admission(const struct trust *trust);
+/* Handle `wesher admitted`, which installs this host's admission; see mesh_admitted(). */
+bool admit_command(struct trust *trust, int64_t now, const char *text,
+    char *reply, size_t len);
+
+/* catch_up.c */
+
+struct catch_up {
+	bool is_waiting; /* This host may have missed records. */
+	bool needs_second; /* The last run knew more than one member. */
+	struct record first; /* the member that has answered first */
+	/* Ends the wait for a second answer; NEVER before the first. */
+	int64_t until;
+	int64_t ask_at;
+};
+
+void catch_up_begin(struct trust *trust);
+
+/* dormancy.c */
+
+struct dormancy {
+	/* The start of the unbroken answers with the present status. */
+	int64_t since;
+	/* When this removed host asks whether it is admitted again, or NEVER. */
+	int64_t ask_at;
+	int64_t answered_at; /* when a member last told this host its status */
+	size_t next_saved; /* round-robin index into the saved members */
+};
+
+/* Has this host stopped waiting for its name? */
+bool dormancy_has_given_up(const struct trust *trust);
+
+/* enrolment.c */
+
+/*
+ * The exchanges of records that this host begins: wesher-protocol(7), The enrolment
+ * exchange. After a failed join the exchange is encrypted with the enrolment key. So an
+ * admitted host can return after any absence, and a new host needs no cluster key.
+ */
+#define ENROL_REQUESTS_MAX (CONF_JOIN + 16)
+/* After a start, at most this many members from the state file are asked. */
+#define ENROL_SAVED_MEMBERS_MAX 16
+
+enum enrol_step {
+	ENROL_FREE, /* the entry is unused */
+	ENROL_AWAITS_ADMISSION, /* an invited host asks for its admission */
+	ENROL_FIRST_REQUEST, /* this host lists its records */
+	ENROL_SECOND_REQUEST /* this host sends what the other host lacks */
+};
+
+struct enrol_request {
+	enum enrol_step step;
+	struct ipport to;
+	bool uses_enrolment_key;
+	uint32_t stream; /* the id of the open stream, or 0 */
+	/* The join attempt that waits for this request to finish, or 0. */
+	uint32_t join_attempt_id;
+	/* The id of the cluster key that was current when the request began. */
+	uint32_t cluster_key_id;
+	/* How often an invited host has asked for its admission, and when it asks again. */
+	unsigned tries;
+	int64_t retry_at;
+};
+
+struct enrolment {
+	bool was_answered; /* a member has answered an enrolment request */
+	struct enrol_request request[ENROL_REQUESTS_MAX];
+	struct ipport last_responder; /* ip.len 0: no host has answered yet */
+	/* This host has asked for an admission, so a request may have a retry timer. */
+	bool may_have_retries;
+	/* This host knows whether the mesh still uses version 1 signatures. */
+	bool is_informed;
+	/* Members from the state file, which are asked one by one. The first join is not
+	 * enough: an expelled host may answer it, and list no other member. */
+	struct ipport saved[ENROL_SAVED_MEMBERS_MAX];
+	unsigned nsaved;
+	int64_t
+	    next_saved_member_at; /* when to ask the next saved member, or NEVER */
+};
+
+/* Begin an exchange after a join, whether it has succeeded or failed. */
+void
+enrolment_join_done(struct trust *trust, const struct swim_join_result *res);
+/* The stream of a request has ended with a reply, or has failed for the reason `why`. */
+void enrolment_recv_sync(struct trust *trust, int64_t now, uint32_t id,
+    const struct sync_message *reply);
+void enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
+    const struct record *admission);
+void enrolment_failed(
+    struct trust *trust, int64_t now, uint32_t id, const char *why);
+
+/* exchange.c */
+
+/*
+ * What two hosts send each other on a stream: wesher-protocol(7), Exchanging records.
+ * Each gets the records that it lacks and, if it is admitted, the other's cluster key.
+ */
+struct exchange {
+	/* Two rate limits, so that hosts without the cluster key cannot starve members. */
+	struct bucket member_limit, enrolment_limit;
+};
+
+/* Does the rate limit allow an answer to the request that is being handled? */
+bool exchange_rate_allows(struct trust *trust, int64_t now);
+/* Returns the malloc'ed reply, or NULL if none can be made. */
+uint8_t *exchange_answer(struct trust *trust, int64_t now,
+    const struct ipport *from, const struct sync_message *request, size_t *len);
+
+/* invite.c */
+
+/*
+ * An invited host requests its admission from the member that invited it, with
+ * a proof made from the invitation's secret. `wesher invite` on that member
+ * checks the proof and signs: wesher-protocol(7), Invitation. Root makes the
+ * proof on one host and checks it on the other, so neither gossip process has
+ * the secret.
+ */
+
+#define INVITE_UNANSWERED                                                \
+	"the invitation is not answered: `wesher invite` must still be " \
+	"running, for the name of this host"
+
+struct invited_host {
+	struct invite_request request; /* the name of a free entry is "" */
+	struct admission admission; /* time 0: not signed yet */
+	struct ipport at;
+};
+
+struct invite {
+	bool is_pending; /* this host is invited and waits for its admission */
+	int64_t request_at; /* when to send the next request by UDP, or NEVER */
+	/* The hosts that have asked this host for their admission, the newest first. */
+	struct invited_host host[INVITED_HOSTS_MAX];
+};
+
+bool invite_is_pending(const struct trust *trust);
+/* An invited host asks for its admission on a stream. Returns the admission if it is
+ * signed already. Otherwise the request goes to the inviter `by`, and the result is NULL. */
+const struct record *invite_recv_stream_request(struct trust *trust,
+    const struct ipport *from, const struct invite_request *r, const char *by);
+/* Handle the request and the reply that come by UDP. */
+void invite_recv_request(struct trust *trust, const struct ipport *from,
+    const struct invite_request *r);
+void
+invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a);
+/* For `wesher invite`: list the invited hosts' requests, and deliver a signed
+ * admission. See mesh_invited() and mesh_invite(). */
+char *invite_requests_json(const struct trust *trust);
+bool
+invite_command(struct trust *trust, const char *text, char *reply, size_t len);
+
+/* key_rotation.c */
+
+/* Members replace the cluster key while they run: wesher-protocol(7), CLUSTER KEYS. */
+struct key_rotation {
+	unsigned members_without_key; /* counts only online members */
+	int64_t sending_since; /* start of the current key distribution */
+	int64_t send_at; /* when to send the key next; NEVER: all have it */
+	bool key_is_unsaved; /* a crash would lose the current key */
+	/* This host has not yet logged that all members have the new key. */
+	bool is_spreading;
+	/* The last `wesher key --rotate` waits for all members until reply_at.
+	 * NEVER: no command waits. */
+	uint32_t command_id;
+	int64_t reply_at;
+	/* When to replace a key that an expelled host may have, or NEVER. */
+	int64_t rotate_at;
+	/* The warning that an exposed key cannot be replaced was already logged. */
+	bool warned_rotation_blocked;
+	/* When to mark a cluster key from the options as unknown to all hosts expelled
+	 * so far. The timer starts once another member is online; NEVER: not running. */
+	int64_t set_basis_at;
+};
+
+/* A new cluster key has arrived: in a plain message, or in a public-key box that
+ * key_box_sender() has accepted. */
+void key_rotation_recv(struct trust *trust, int64_t now,
+    const struct ipport *from, const struct key_message *k);
+void key_rotation_recv_box(struct trust *trust, int64_t now,
+    const struct slice *sender, const uint8_t *box);
+/* Handle `wesher key --rotate`; see mesh_rotate(). */
+uint32_t key_rotation_command(
+    struct trust *trust, int64_t now, bool at_once, char *reply, size_t len);
+/* The state file was written, so a new key may be announced. */
+void key_rotation_saved(struct trust *trust);
+/* Stop accepting the former keys that have expired. */
+void key_rotation_expire(struct trust *trust);
+/* Put the ids of this host's keys into its metadata. */
+void key_rotation_fill_meta(const struct trust *trust, struct meta *meta);
+/* Is this an online member that lacks the current cluster key? */
+bool
+member_lacks_current_key(const struct trust *trust, const struct member *mb);
+
+/* keyring.c */
+
+/* Which cluster key encrypts a message: wesher-protocol(7), CLUSTER KEYS. */
+struct keyring {
+	/* The source of the last message, and the key that decrypted the message. */
+	struct ipport last_sender;
+	uint32_t last_key_id;
+	struct ipport outdated_sender; /* the last host that used an old key */
+	bool stream_failed; /* the last outgoing stream has failed */
+	uint32_t random_choice; /* selects the key to try after a failure */
+	uint32_t enrolment_key_id; /* 0: this host has no enrolment key */
+	/* Set while a stream is opened that must be encrypted with the enrolment key. */
+	bool needs_enrolment_key;
+};
+
+/* Was the message that is being handled encrypted with the enrolment key, or with the
+ * current cluster key? */
+bool message_used_enrolment_key(const struct trust *trust);
+bool message_used_current_key(const struct trust *trust);
+/* Remember who sent the current message and which key decrypted it, so that the reply
+ * uses the same key. */
+void keyring_note_sender(struct trust *trust, const struct ipport *from);
+/* May a push/pull with this host list the other members? */
+bool keyring_may_list_members(struct trust *trust, const struct ipport *to);
+/* A stream that this host opened was answered, or has failed. */
+void keyring_stream_done(struct trust *trust, bool ok);
+/* Returns the id of the key that encrypts messages to this address; 0 means the
+ * current key. */
+uint32_t keyring_key_for(const struct trust *trust, const struct ipport *to);
+
+/* names.c */
+
+/* Returns a known name that differs from a newcomer's name only in letter case, or NULL.
+ * The result is also NULL if this host knows the newcomer's exact spelling. */
+const char *names_taken_by(const struct trust *trust, const char *name);
+/* Does wesher-priv deny the member the rights of its name, because a different host has
+ * that name in a different letter case? */
+bool names_is_denied_rights(const struct trust *trust, const struct member *mb);
+
+/* records.c */
+
+/*
+ * Processing of newly received records: wesher-protocol(7), RECORDS. records_learn()
+ * only stores a record and informs wesher-priv, so it is safe inside a swim/ callback.
+ * records_apply_changes() then acts on the whole batch.
+ */
+struct records {
+	bool priv_is_ready; /* new records are passed on to wesher-priv */
+	/* Incremented after each batch of new records, so that other modules can
+	 * detect changes. */
+	unsigned changes;
+
+	/* These describe what has happened since the last records_apply_changes(). */
+	bool changed;
+	bool may_remove_member;
+	/* The records only restate earlier ones with a new signature, and are not logged. */
+	bool are_signed_again;
+	unsigned nnew; /* records that the members may not have yet */
+	struct record last_new;
+
+	bool has_basis; /* `basis` caches the result of records_basis() */
+	struct key_basis basis;
+};
+
+enum learn_result {
+	LEARNED_NEW,
+	LEARNED_KNOWN, /* this host has the record, or one that supersedes it */
+	LEARNED_FOREIGN, /* the mesh id or the signer is not this mesh's */
+	LEARNED_FORGED,
+	LEARNED_NO_ROOM
+};
+
+/* Verify and store a record. With may_set_mesh_id, a host that has no mesh id yet takes
+ * the record's. */
+enum learn_result records_learn(
+    struct trust *trust, const struct record *r, bool may_set_mesh_id);
+/* Act on the new records: tell the members, remove hosts, and save the state. */
+void records_apply_changes(struct trust *trust, int64_t now);
+/* Must new admissions and expulsions have a version 1 signature, too? */
+bool records_need_v1(const struct trust *trust);
+
+/* publish.c and confirm.c */
+
+/*
+ * The records that a command of the administrator gives to this host take effect
+ * together or not at all. The command then waits until the members confirm them.
+ */
+struct waiting_command {
+	uint32_t id;
+	int64_t deadline;
+	int64_t resend_at;
+	struct record record; /* the record that the answer reports on */
+	unsigned nexpulsions; /* how many names the command expels */
+	/* For an expulsion: whether any host had the name, and the id of a ticket with
+	 * which that host could return, or 0. */
+	bool name_was_known;
+	uint64_t ticket;
+};
+
+struct publish {
+	/* The records that the current command has sent so far; malloc'ed. */
+	struct record *staged;
+	size_t nstaged;
+	int64_t staged_at;
+	struct waiting_command *waiting; /* malloc'ed */
+	unsigned nwaiting;
+};
+
+/* Queue one record; add a last record and publish the queue; publish a version 1
+ * expulsion. See mesh_stage(), mesh_publish() and mesh_expel(). */
+bool publish_stage(struct trust *trust, int64_t now, const char *text,
+    char *reply, size_t len);
+uint32_t publish_command(struct trust *trust, int64_t now, const char *text,
+    char *reply, size_t len);
+uint32_t publish_v1_expulsion(struct trust *trust, int64_t now,
+    const char *text, char *reply, size_t len);
+
+/* summaries.c */
+
+/*
+ * How a new record reaches all members: wesher-protocol(7), Exchanging records. A host
+ * that has learned a record briefly gossips summaries, which hold a digest of its records.
+ * A receiver whose own digest differs begins an exchange. An idle mesh sends no summaries.
+ */
+struct summaries {
+	unsigned rounds_left;
+	int64_t send_at; /* when to send the next round, or NEVER */
+	bool has_record; /* only one record is new, so the summaries carry it */
+	struct record record;
+
+	/* The member with which to exchange records at exchange_at, unless this host's
+	 * digest equals wanted_digest by then. */
+	struct ipport exchange_with;
+	uint8_t wanted_digest[RECORDS_DIGEST_LEN];
+	int64_t exchange_at; /* NEVER: no exchange is planned */
+	int64_t last_exchange_at;
+};
+
+/* Returns a digest of the records, which swim/ adds to its digest for this member. */
+uint64_t summaries_digest_for(struct trust *trust, const struct member *mb);
+/* Send a summary along with a push/pull, since the records may differ too. */
+void
+summaries_send_with_pushpull(struct trust *trust, const struct ipport *with);
+/* `sender` is the address that the sender announces, which may not be the source address. */
+void summaries_recv(struct trust *trust, int64_t now,
+    const struct ipport *sender, const struct summary *s);
+
+/* ticket_names.c */
+
+/* What is left to do about names that two hosts claim with tickets. Rivals can be
+ * announced at any rate, so all of it waits for one timer. */
+struct ticket_names {
+	int64_t retry_at; /* NEVER: nothing is to do */
+	bool needs_member_list; /* a refused rival may soon be acceptable */
+	/* The holder at this address can confirm a refused rival; ip.len 0: none. */
+	struct ipport disputed;
+	bool may_have_lost_name; /* a rival has announced this host's name */
+	uint32_t rival_serial; /* this host must sign a greater one; 0: none */
+};
+
+/* v1_expulsions.c */
+
+/* Expulsions that have only a version 1 signature: wesher-protocol(7), Version 1
+ * signatures. The list itself is state->expelled. */
+struct v1_expulsions {
+	uint32_t
+	    announced_sum; /* the list's checksum in this host's metadata */
+	int64_t differs_since; /* when the lists began to differ */
+	int64_t send_at; /* when to send expulsions next, or NEVER */
+};
+
+/* trust.c */
+
+struct trust {
+	struct self *self;
+	const struct conf *conf;
+	struct state *state;
+	struct membership *mesh; /* short for &state->mesh */
+	struct join *join;
+	/* The keys of --admin-key, or their successors if they were replaced. Without any,
+	 * only the cluster key decides who is a member. */
+	struct admins admins;
+
+	struct records records;
+	/* The value of records.changes when the tunnels were last updated. */
+	unsigned records_seen;
+	struct admit admit;
+	struct catch_up catch_up;
+	struct summaries summaries;
+	struct enrolment enrolment;
+	struct exchange exchange;
+	struct publish publish;
+	struct keyring keyring;
+	struct key_rotation rotation;
+	struct v1_expulsions v1_expulsions;
+	struct invite invite;
+	struct dormancy dormancy;
+	struct ticket_names ticket_names;
+};
+
+void trust_init(struct trust *trust, struct join *join);
+void trust_free(struct trust *trust);
+/* Call this when wesher-priv is ready for requests, before requesting the first
+ * tunnel. */
+void trust_prepare(struct trust *trust);
+void trust_start(struct trust *trust, int64_t now);
+void trust_member_event(struct trust *trust, const struct swim_event *ev);
+void trust_members_changed(struct trust *trust, int64_t now);
+void trust_tick(struct trust *trust, int64_t now);
+int64_t trust_deadline(const struct trust *trust);
+
+/* Does the member announce all of these META_ capabilities? */
+static inline bool
+member_has_caps(const struct member *mb, uint32_t caps)
+{
+	struct meta meta;
+
+	return meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
+	       (meta.caps & caps) == caps;
+}
+
+static inline bool
+is_other_online_member(const struct member *mb)
+{
+	return !mb->is_self && mb->state <= MEMBER_SUSPECT;
+}
+
+#endif

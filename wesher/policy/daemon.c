@@ -1,0 +1,52 @@
+/* Detaches the daemon after startup, and logs the gossip process's exit. */
+#include <sys/wait.h>
+
+#include <unistd.h>
+
+#include "wesher/policy/policy.h"
+
+static int readyfd = -1, nullfd = -1;
+
+void
+daemon_use(int front, int null)
+{
+	readyfd = front;
+	nullfd = null;
+}
+
+void
+daemon_log_child_exit(int status, bool wanted, bool explained)
+{
+	if (wanted && WIFEXITED(status) && WEXITSTATUS(status) == 0)
+		log_debug("the gossip process has ended");
+	else if (explained && WIFEXITED(status) && WEXITSTATUS(status) == 1)
+		log_info("the gossip process refused to start"
+			 "\tevent=died status=1");
+	else if (WIFSIGNALED(status))
+		log_errorx("the gossip process was killed by signal %d"
+			   "\tevent=died signal=%d",
+		    WTERMSIG(status), WTERMSIG(status));
+	else
+		log_errorx("the gossip process ended with status %d"
+			   "\tevent=died status=%d",
+		    WEXITSTATUS(status), WEXITSTATUS(status));
+}
+
+int
+daemon_ready(void)
+{
+	int fd, rv;
+
+	if (readyfd == -1)
+		return 0;
+	rv = write(readyfd, "", 1) == 1 ? 1 : -1;
+	close(readyfd);
+	readyfd = -1;
+	if (nullfd == -1)
+		return 0;
+	(void)setsid();
+	for (fd = 0; fd <= 2; fd++)
+		(void)dup2(nullfd, fd);
+	close(nullfd);
+	return rv;
+}

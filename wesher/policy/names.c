@@ -1,0 +1,158 @@
+/*
+ * The names of the peers, which wesher-hosts writes to /etc/hosts. One request is under way
+ * at a time, and the tunnels never wait for its answer.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/policy/policy.h"
+
+static const char *
+error_text(int error)
+{
+	switch (error) {
+	case -EFBIG:
+		return "larger than 16 MiB; try --no-etc-hosts, and a "
+		       "nameserver for the lists in it";
+	case -ELOOP:
+		return "a link to a file outside of /etc; try a file in its "
+		       "place, or --no-etc-hosts";
+	case -EPERM:
+		return "it is immutable; try chattr -i, or --no-etc-hosts";
+	case -EACCES:
+		return "its mode or owner, or that of /etc, forbids the write; "
+		       "try chown root and chmod u+w, or --no-etc-hosts";
+	case -EROFS:
+		return "on a read-only file system; try --no-etc-hosts";
+	case -EPIPE:
+		return "wesher-hosts has ended; restart wesher";
+	case -ETIMEDOUT:
+		return "wesher-hosts does not answer; check the disk of /etc";
+	default:
+		return strerror(-error);
+	}
+}
+
+/* repair() tries again after an error. */
+static void
+report(struct priv *p, int result)
+{
+	struct names *s = &p->names;
+	const int error = result < 0 ? result : 0;
+
+	if (error != 0 && error != s->error)
+		log_warnx("hosts file: %s", error_text(error));
+	else if (error == 0 && s->error != 0)
+		log_warnx("hosts file: could be written again\tevent=hosts");
+	else if (result > 0 && s->was_check)
+		log_warnx("hosts file: managed lines restored\tevent=hosts");
+	if (error != s->error)
+		schedule_net(p); /* the NET record reports the failure */
+	s->error = error;
+}
+
+static void
+report_omissions(struct priv *p)
+{
+	struct hosts_row row;
+	struct peer *q;
+	size_t i;
+
+	for (i = 0; i < p->names.nrows && hosts_row(i, &row); i++) {
+		q = peers_by_addr(&p->env.peers, &row.addr);
+		if (q == NULL || q->adopted || q->omission == row.omission ||
+		    (row.omission != HOSTS_WRITTEN &&
+			!bucket_take(&p->log_limit, p->env.now)))
+			continue;
+		if ((q->omission = row.omission) != HOSTS_WRITTEN)
+			log_warnx("%s gets no line in /etc/hosts: %s", q->name,
+			    row.omission == HOSTS_DUPLICATE
+				? "another member has its name"
+				: "another line there defines its name");
+	}
+}
+
+void
+names_read_answer(struct priv *p)
+{
+	struct hosts_answer a = {0};
+	const int err = hosts_answer(&a, 0);
+
+	if (err == -EAGAIN)
+		return;
+	p->names.is_waiting = false;
+	p->names.late_at = 0;
+	if (a.former_uid != 0 || a.former_gid != 0)
+		log_warnx("hosts file: owner changed from %u:%u to root",
+		    a.former_uid, a.former_gid);
+	if (err == 0 && a.result >= 0)
+		report_omissions(p);
+	if (a.result == -EAGAIN)
+		schedule_hosts(p);
+	else
+		report(p, err != 0 ? err : a.result);
+}
+
+void
+names_report_timeout(struct priv *p)
+{
+	p->names.late_at = 0;
+	report(p, -ETIMEDOUT);
+}
+
+void
+names_send(struct priv *p)
+{
+	struct names *s = &p->names;
+	struct hosts_row *rows;
+	struct peer *q;
+	int err = -ENOMEM;
+
+	p->hosts_at = 0;
+	/* Adopted peers have no names before the gossip process has set them.
+	 * Keep the old lines until SYNC. */
+	if (p->env.pol->no_etc_hosts ||
+	    (p->state != PS_SYNCED && p->env.peers.nadopted > 0))
+		return;
+	s->nrows = 0;
+	rows = calloc(p->env.peers.n + 1, sizeof(*rows));
+	for (q = peers_from(&p->env.peers, NULL); rows && q; q = peers_next(q))
+		if (q->hosts && !q->name_is_taken) {
+			rows[s->nrows].addr = q->w.addr;
+			strlcpy(
+			    rows[s->nrows++].name, q->name, sizeof(rows->name));
+		}
+	if (rows != NULL)
+		err = hosts_send_request(rows, s->nrows);
+	free(rows);
+	s->was_check = p->hosts_check_only;
+	s->is_waiting = err == 0;
+	if (err != 0)
+		report(p, err);
+	else
+		s->late_at = p->env.now + HOSTS_TIMEOUT;
+}
+
+int
+names_end(struct priv *p, bool removes)
+{
+	struct hosts_answer a = {0};
+	int err = 0;
+
+	/* An interrupted write could leave /etc/hosts with a new inode. */
+	if (p->names.is_waiting)
+		err = hosts_answer(
+		    &a, p->names.late_at != 0 ? HOSTS_END_WAIT : 0);
+	if (!removes || p->env.pol->no_etc_hosts)
+		return 0;
+	if (err == 0 &&
+	    (err = hosts_send_request(&(struct hosts_row){0}, 0)) == 0)
+		err = hosts_answer(&a, HOSTS_END_WAIT);
+	if (err == -EPIPE || err == -EAGAIN)
+		log_errorx("hosts file: wesher-hosts has not removed the "
+			   "managed lines; run `wesher leave`");
+	else if (err != 0 || (err = a.result) < 0)
+		log_errorx("hosts file: %s", error_text(err));
+	return err < 0 ? -1 : 0;
+}

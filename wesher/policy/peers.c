@@ -1,0 +1,250 @@
+/*
+ * The table of peers by key, overlay address and endpoint, and of their prefixes. It
+ * does not call the kernel and does not log.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/policy/policy.h"
+
+static int
+cmp_key(struct peer *a, struct peer *b)
+{
+	return memcmp(a->w.key, b->w.key, WG_KEY_LEN);
+}
+
+static int
+cmp_addr(struct peer *a, struct peer *b)
+{
+	return ipaddr_cmp(&a->w.addr, &b->w.addr);
+}
+
+static int
+cmp_ep(struct peer *a, struct peer *b)
+{
+	int c = ipaddr_cmp(&a->last_ep, &b->last_ep);
+
+	return c != 0 ? c : cmp_key(a, b);
+}
+
+RB_PROTOTYPE(tree_key, peer, bykey, cmp_key)
+RB_GENERATE(tree_key, peer, bykey, cmp_key)
+RB_PROTOTYPE(tree_addr, peer, byaddr, cmp_addr)
+RB_GENERATE(tree_addr, peer, byaddr, cmp_addr)
+RB_PROTOTYPE(tree_ep, peer, byep, cmp_ep)
+RB_GENERATE(tree_ep, peer, byep, cmp_ep)
+
+struct peer *
+peers_from(struct peers *ps, const uint8_t *key)
+{
+	struct peer want;
+
+	memset(&want, 0, sizeof(want));
+	if (key != NULL)
+		memcpy(want.w.key, key, WG_KEY_LEN);
+	return RB_NFIND(tree_key, &ps->bykey, &want);
+}
+
+struct peer *
+peers_next(struct peer *p)
+{
+	return RB_NEXT(tree_key, NULL, p);
+}
+
+struct peer *
+peers_by_key(struct peers *ps, const uint8_t key[WG_KEY_LEN])
+{
+	struct peer *p = peers_from(ps, key);
+
+	return p != NULL && memcmp(p->w.key, key, WG_KEY_LEN) == 0 ? p : NULL;
+}
+
+struct peer *
+peers_by_addr(struct peers *ps, const struct ipaddr *a)
+{
+	struct peer want = {.w = {.addr = *a}};
+
+	return RB_FIND(tree_addr, &ps->byaddr, &want);
+}
+
+struct peer *
+peers_former(struct peers *ps, const struct ipaddr *a)
+{
+	struct peer want = {.w = {.addr = *a}};
+
+	return RB_FIND(tree_addr, &ps->former, &want);
+}
+
+struct peer *
+peers_by_endpoint(struct peers *ps, const struct ipaddr *a)
+{
+	struct peer want = {.last_ep = *a};
+	struct peer *p = RB_NFIND(tree_ep, &ps->byep, &want);
+
+	if (p != NULL && ipaddr_eq(&p->last_ep, a))
+		return p;
+	if (!ps->inside)
+		return NULL;
+	for (p = peers_from(ps, NULL); p != NULL; p = peers_next(p))
+		if (ipaddr_eq(&p->k.endpoint.ip, a))
+			break;
+	return p;
+}
+
+struct peer *
+peers_add(
+    struct peers *ps, const struct wg_peer *w, const char *name, size_t len)
+{
+	struct peer *p = calloc(1, sizeof(*p));
+
+	if (p == NULL || (name != NULL && !(p->name = strndup(name, len)))) {
+		free(p);
+		return NULL;
+	}
+	p->w = *w;
+	p->last_ep = w->endpoint.ip;
+	p->adopted = name == NULL;
+	ps->nadopted += p->adopted;
+	RB_INSERT(tree_key, &ps->bykey, p);
+	RB_INSERT(tree_addr, &ps->byaddr, p);
+	RB_INSERT(tree_ep, &ps->byep, p);
+	ps->n++;
+	return p;
+}
+
+struct peer *
+peers_set(struct peers *ps, struct peer *p, const struct wg_peer *w,
+    const char *name, size_t len)
+{
+	char *copy = strndup(name, len);
+
+	if (copy == NULL)
+		return NULL;
+	free(p->name);
+	p->name = copy;
+	ps->nadopted -= p->adopted;
+	p->adopted = false;
+	p->w.keepalive = w->keepalive;
+	p->w.psk = w->psk;
+	RB_REMOVE(tree_ep, &ps->byep, p);
+	p->w.endpoint = w->endpoint;
+	if (w->endpoint.ip.len != 0)
+		p->last_ep = w->endpoint.ip;
+	RB_INSERT(tree_ep, &ps->byep, p);
+	return p;
+}
+
+bool
+peers_has_session(const struct peer *p, int64_t wall)
+{
+	return p->k.handshake != 0 && wall - p->k.handshake < SESSION_LIFETIME;
+}
+
+static void
+former_free(struct peers *ps, struct peer *f)
+{
+	RB_REMOVE(tree_addr, &ps->former, f);
+	ps->nformer--;
+	free(f->name);
+	free(f);
+}
+
+void
+peers_remove(struct peers *ps, struct peer *p, int64_t now, int64_t wall)
+{
+	int64_t age = wall - p->k.handshake;
+	struct peer *f;
+
+	RB_REMOVE(tree_key, &ps->bykey, p);
+	RB_REMOVE(tree_addr, &ps->byaddr, p);
+	RB_REMOVE(tree_ep, &ps->byep, p);
+	ps->n--;
+	ps->nadopted -= p->adopted;
+	if (!peers_has_session(p, wall)) {
+		free(p->name);
+		free(p);
+		return;
+	}
+	if ((f = peers_former(ps, &p->w.addr)) != NULL)
+		former_free(ps, f);
+	/* If the clock was set back, do not wait longer than SESSION_LIFETIME. */
+	p->until = now + (SESSION_LIFETIME - (age > 0 ? age : 0)) * 1000;
+	RB_INSERT(tree_addr, &ps->former, p);
+	ps->nformer++;
+}
+
+void
+peers_expire(struct peers *ps, int64_t now)
+{
+	struct peer *p, *tmp;
+
+	RB_FOREACH_SAFE (p, tree_addr, &ps->former, tmp)
+		if (p->until <= now)
+			former_free(ps, p);
+}
+
+static int
+cmp_net(struct prefix *a, struct prefix *b)
+{
+	return ipnet_cmp(&a->net, &b->net);
+}
+
+RB_PROTOTYPE(tree_net, prefix, entry, cmp_net)
+RB_GENERATE(tree_net, prefix, entry, cmp_net)
+
+struct prefix *
+prefix_find(struct peers *ps, const struct ipnet *net)
+{
+	return RB_FIND(tree_net, &ps->prefixes, &(struct prefix){.net = *net});
+}
+
+int
+prefix_store(struct peers *ps, const struct ipnet *net, struct peer *q)
+{
+	struct prefix *x = prefix_find(ps, net);
+
+	if (x != NULL)
+		x->peer->nprefixes--;
+	else if (ps->nprefixes == PREFIXES_MAX)
+		return -ENOSPC;
+	else if ((x = calloc(1, sizeof(*x))) == NULL)
+		return -ENOMEM;
+	else {
+		x->net = *net;
+		RB_INSERT(tree_net, &ps->prefixes, x);
+		ps->nprefixes++;
+	}
+	x->peer = q;
+	q->nprefixes++;
+	return 0;
+}
+
+void
+prefix_forget(struct peers *ps, struct prefix *x)
+{
+	RB_REMOVE(tree_net, &ps->prefixes, x);
+	ps->nprefixes--;
+	x->peer->nprefixes--;
+	free(x);
+}
+
+void
+prefixes_forget(struct peers *ps, struct peer *q)
+{
+	struct prefix *x, *next;
+
+	for (x = RB_MIN(tree_net, &ps->prefixes); q->nprefixes > 0; x = next) {
+		next = RB_NEXT(tree_net, NULL, x);
+		if (x->peer == q)
+			prefix_forget(ps, x);
+	}
+}
+
+struct prefix *
+prefix_after(struct peers *ps, const struct ipnet *net)
+{
+	struct prefix after = {.net = {net->ip, (uint8_t)(net->bits + 1)}};
+
+	return RB_NFIND(tree_net, &ps->prefixes, &after);
+}

@@ -1,0 +1,748 @@
+#ifndef WESHER_POLICY_POLICY_H
+#define WESHER_POLICY_POLICY_H
+
+#include <sys/tree.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/log.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "priv/kernel/kernel.h"
+
+/*
+ * wesher-priv, the privileged process: see wesher-priv(8). Each section declares what
+ * one file exports, and a file calls only the files of earlier sections. Times are in
+ * ms on the clock of env.now, unless they are said to be seconds since 1970.
+ */
+struct nft;
+
+/* daemon.c */
+
+/* front is the pipe on which the command waits for startup to finish, or -1.
+ * null is /dev/null, or -1 in the foreground. */
+void daemon_use(int front, int null);
+
+/* Let the waiting command exit, and detach from its terminal. Returns 1; 0 if
+ * the daemon stays in the foreground; -1 if the command had been
+ * interrupted. */
+int daemon_ready(void);
+
+/* Log how the gossip process ended. wanted: it was told to end. explained: it
+ * has printed its own reason for status 1 on the terminal. */
+void daemon_log_child_exit(int status, bool wanted, bool explained);
+
+/* hup.c */
+
+/* Remember the state of the files that SIGHUP reports on. h must stay valid. */
+void hup_prepare(const struct handover *h);
+/* Handle SIGHUP: log which files have changed since the start. */
+void daemon_hup(void);
+
+/* expelled.c */
+
+/*
+ * Names that the administrator has expelled, in a file of constant size: neither a
+ * restart nor a full disk brings one back.
+ */
+#define EXPELLED_MAX 1024
+
+struct expelled {
+	int fd; /* open if there is an --admin-key */
+	struct expelled_name {
+		uint32_t time; /* s since 1970; 0: free */
+		uint8_t hash[12];
+	} name[EXPELLED_MAX];
+};
+
+/* Load the list from fd; a new file is filled to its full size. 0 or -errno. */
+int expelled_load(struct expelled *x, int fd);
+/* When the name was expelled; 0: never. */
+uint32_t expelled_since(struct expelled *x, const char *name, size_t len);
+/* Save an expulsion. 0 or -errno; EEXIST if one as recent is already saved. */
+int
+expelled_add(struct expelled *x, const char *name, size_t len, uint32_t time);
+
+/* hosts_socket.c */
+
+/* wesher-priv's connection to wesher-hosts. Functions return 0 or -errno, and -EPIPE once
+ * that process has ended. */
+
+/* Set the socket to wesher-hosts, and the memfd that holds the rows. */
+void hosts_use(int socket, int table);
+/* The socket, which is readable when there is an answer; or -1. */
+int hosts_event_fd(void);
+/* Send a request, without blocking. The earlier one must have been answered. */
+int hosts_send_request(const struct hosts_row *rows, size_t n);
+/* Wait up to `wait` ms for the answer; -EAGAIN if there is none. */
+int hosts_answer(struct hosts_answer *a, int wait);
+/* Read row i as wesher-hosts has left it. Returns false if that fails. */
+bool hosts_row(size_t i, struct hosts_row *row);
+
+/* logfwd.c */
+
+#define LOGFWD_LINE_MAX 1023 /* printable bytes of a forwarded line */
+
+/* The log pipe of the gossip process. */
+struct logfwd {
+	int fd;
+	struct bucket bucket;
+	struct bucket extra; /* rate limit for lines below the log threshold */
+	unsigned long dropped; /* lines since the last report */
+	int64_t logged; /* when dropped lines were last reported, or 0 */
+	size_t len;
+	bool skip; /* the rest of an overlong line is discarded */
+	char buf[LOGFWD_LINE_MAX + 8];
+};
+
+/* rate is in lines per second. fd is non-blocking. */
+void logfwd_init(struct logfwd *l, int fd, unsigned rate, unsigned burst);
+/* Forward up to 64 KiB from the pipe to the log. Returns false at EOF. */
+bool logfwd_read(struct logfwd *l, int64_t now);
+/* Process n bytes as if they had been read from the pipe. For tests. */
+void logfwd_bytes(struct logfwd *l, const char *p, size_t n, int64_t now);
+
+/* logsock.c */
+
+/* Set the socket and path of syslogd(8). Pass syslog_send() to log_sink(). */
+void syslog_use(int fd, const char *path);
+void syslog_send(enum log_level level, const char *tag, const char *line);
+
+/* Set the socket for sd_notify(3) messages; -1: there is no supervisor. */
+void notify_use(int fd);
+void notify_send(const char *text);
+/* Reset the supervisor's watchdog, and set the status line to these counts. */
+void notify_alive(unsigned members, unsigned alive, unsigned failed);
+
+/* resolv.c */
+
+/* Set the directory of resolv.conf, or -1. file is a descriptor of resolv.conf
+ * that root has opened, or -1; it is read while opening is denied. */
+void resolv_use(int dir, int file);
+#define RESOLV_MAX 8 /* nameservers */
+
+/*
+ * Store up to max nameserver addresses in out, and their number in *n. If
+ * opening resolv.conf is denied, warn once and read the descriptor given to
+ * resolv_use(), or else leave out and *n unchanged.
+ */
+void resolv_get(struct ipaddr *out, size_t max, size_t *n);
+
+/*
+ * Parse the "nameserver ADDRESS" lines of text. Returns how many went to out.
+ */
+size_t
+resolv_parse(const char *text, size_t len, struct ipaddr *out, size_t max);
+
+/* vacant.c */
+
+/* A vacant address is an overlay address whose member is gone. It keeps an
+ * unreachable route, so that its traffic does not take the default route. */
+struct vacant {
+	RB_ENTRY(vacant) byaddr, byend;
+	struct ipaddr addr;
+	int64_t end; /* when the unreachable route expires */
+	bool had_peer; /* a peer has had this address since the start */
+	bool seen; /* the running repair has found its route */
+};
+RB_HEAD(tree_vacant, vacant);
+RB_HEAD(tree_end, vacant);
+
+struct vacants {
+	struct tree_vacant byaddr;
+	struct tree_end byend;
+	size_t n;
+};
+
+struct vacant *vacant_find(struct vacants *vs, const struct ipaddr *a);
+/* Iterate in order of expiry. Both return NULL if no entry is left. */
+struct vacant *vacant_first(struct vacants *vs);
+struct vacant *vacant_next(struct vacant *v);
+/* Insert an address or update its expiry. NULL when out of memory. */
+struct vacant *
+vacant_put(struct vacants *vs, const struct ipaddr *a, int64_t end);
+void vacant_drop(struct vacants *vs, struct vacant *v);
+
+/* peers.c: the table of peers. It holds values only, and does not change the kernel. */
+
+struct peer {
+	RB_ENTRY(peer) byep, byaddr, bykey; /* bykey next to the key */
+	struct wg_peer w; /* desired state; if adopted, the state found */
+	struct wg_peer k; /* as last read from the kernel */
+	/* The last non-empty endpoint address of w. WireGuard cannot unset an
+	 * endpoint, so the kernel may still use this address. */
+	struct ipaddr last_ep;
+	char *name; /* NULL for an adopted peer */
+	uint8_t omission; /* the enum hosts_omission that was logged last */
+	bool hosts; /* the peer gets an entry in /etc/hosts */
+	bool adopted; /* found on the interface at startup; no PEER_SET yet */
+	bool pending; /* a kernel update for this peer is queued */
+	bool unsure; /* a change failed, so the kernel's state is unknown */
+	bool is_admitted, by_ticket;
+	bool name_is_taken; /* see trust_name_is_taken() */
+	uint32_t admitted; /* the time of its admission, in s since 1970 */
+	uint64_t number; /* sequence number of its admission record, or 0 */
+	bool passive; /* this host waits for the peer's handshake */
+	bool seen; /* the running repair has found it in the kernel */
+	bool device; /* a phone or the like, behind a gateway */
+	/* Another gateway's device: only an allowed IP of that gateway. */
+	bool remote;
+	unsigned nprefixes;
+	unsigned nseen; /* prefixes that the running repair has found */
+	unsigned nipv6; /* those of them that need a second one for IPv6 */
+	int64_t until; /* a removed peer's address is reserved until then */
+};
+RB_HEAD(tree_key, peer);
+RB_HEAD(tree_addr, peer);
+RB_HEAD(tree_ep, peer);
+
+/* An allowed IP that a peer has in addition to its own address. */
+struct prefix {
+	RB_ENTRY(prefix) entry;
+	struct ipnet net;
+	struct peer *peer;
+};
+RB_HEAD(tree_net, prefix);
+
+struct peers {
+	struct tree_key bykey;
+	struct tree_addr byaddr;
+	struct tree_ep byep;
+	struct tree_addr former; /* removed peers whose address is reserved */
+	struct tree_net prefixes;
+	size_t n, nformer, nadopted, nprefixes;
+	/* WireGuard has reported an endpoint inside the overlay network. */
+	bool inside;
+};
+
+#define SESSION_LIFETIME 180 /* seconds; the lifetime of a WireGuard session */
+
+struct peer *peers_by_key(struct peers *ps, const uint8_t key[WG_KEY_LEN]);
+struct peer *peers_by_addr(struct peers *ps, const struct ipaddr *a);
+/* A peer with that address as endpoint, configured or learned; or NULL. */
+struct peer *peers_by_endpoint(struct peers *ps, const struct ipaddr *a);
+/* The removed peer for which an address is reserved; or NULL. */
+struct peer *peers_former(struct peers *ps, const struct ipaddr *a);
+/*
+ * The first peer with a key >= key (NULL: the first of all), and the next one.
+ */
+struct peer *peers_from(struct peers *ps, const uint8_t *key);
+struct peer *peers_next(struct peer *p);
+
+/* Insert a peer, whose key and address must be unused. With a NULL name it is
+ * marked as adopted. Returns NULL when out of memory. */
+struct peer *peers_add(
+    struct peers *ps, const struct wg_peer *w, const char *name, size_t len);
+/* Change name, endpoint and keepalive of a peer. Returns p, or NULL when out of
+ * memory, with nothing changed. */
+struct peer *peers_set(struct peers *ps, struct peer *p,
+    const struct wg_peer *w, const char *name, size_t len);
+/* Remove a peer. If its last handshake is younger than SESSION_LIFETIME, its address
+ * stays reserved. now is in ms, wall in seconds. */
+void peers_remove(struct peers *ps, struct peer *p, int64_t now, int64_t wall);
+/* Free the removed peers whose reservation has ended. */
+void peers_expire(struct peers *ps, int64_t now);
+/* Is the last known handshake younger than SESSION_LIFETIME? */
+bool peers_has_session(const struct peer *p, int64_t wall);
+
+struct prefix *prefix_find(struct peers *ps, const struct ipnet *net);
+/* The next prefix after net, or NULL. Pass a zeroed net to get the first. */
+struct prefix *prefix_after(struct peers *ps, const struct ipnet *net);
+/* Assign a prefix to q without updating the kernel. 0 or -errno. */
+int prefix_store(struct peers *ps, const struct ipnet *net, struct peer *q);
+/* Remove one prefix, or all prefixes of q, without updating the kernel. */
+void prefix_forget(struct peers *ps, struct prefix *x);
+void prefixes_forget(struct peers *ps, struct peer *q);
+
+/* Types for the request checks in trust.c and policy.c. */
+
+enum { RULES_SIGNED, RULES_LOCAL };
+
+/* The options and state against which requests are checked. */
+struct policy_env {
+	const struct policy *pol;
+	unsigned ifindex;
+	uint8_t pubkey[WG_KEY_LEN];
+	struct ipaddr self; /* own overlay address; len 0: not set yet */
+	struct ipaddr adopted_self; /* the interface's address at the start */
+	uint16_t wgport;
+	struct rtnl_host host;
+	struct ipaddr dns[RESOLV_MAX];
+	size_t ndns;
+	struct peers peers;
+	struct vacants vacants;
+	struct expelled expelled;
+	struct rules rules[2]; /* indexed by RULES_SIGNED and RULES_LOCAL */
+	bool has_ipv6; /* the interface has overlay_ipv6() of its address */
+	bool lacks_ipv6_exit; /* no peer had ::/0 at the last apply_flush() */
+	bool denies; /* the last FILTER request asked for default deny */
+	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
+	struct ledger ledger; /* placed last: most pages stay untouched */
+};
+
+/* A parsed PEER_SET request, and the results of its policy checks. */
+struct want {
+	const char *name;
+	size_t namelen;
+	unsigned attempt;
+	bool hosts, passive, renew, device;
+	struct wg_peer w; /* addr: a static address, or derived by the policy */
+	const uint8_t *oldkey; /* the key that it replaces, or NULL */
+	struct chain chain;
+	struct identity id;
+	bool reset; /* end the peer's WireGuard session */
+	bool is_admitted; /* set by the policy: the chain is valid */
+	bool name_is_taken;
+	struct peer *old; /* set by the policy: the peer with oldkey */
+	struct peer *gateway; /* set by the policy for a remote device */
+};
+
+/* trust.c */
+
+/* The current admin keys: each retired key is replaced by its successor. */
+struct admins trust_admins(const struct policy_env *e);
+/* Does admission control allow this peer a tunnel? Sets w->is_admitted. */
+bool trust_admits(struct policy_env *e, struct want *w);
+/*
+ * Did this peer join by ticket with a name that differs only in letter case
+ * from an existing name? Access rules and /etc/hosts ignore case, so they must
+ * not use the peer's name. The peer still gets a tunnel.
+ */
+bool trust_name_is_taken(
+    struct policy_env *e, const struct want *w, const char *own_name);
+/* Check a record, and save what it revokes in the ledger. 0 or -errno. */
+int trust_store_record(
+    struct policy_env *e, const struct record *r, const char *own_name);
+
+/* policy.c */
+
+/* Check a PEER_SET or SELF by the rules of wesher-priv(8), Refused requests.
+ * Return 0 with the address in w->w.addr or *out, or -errno. */
+int policy_peer(struct policy_env *e, struct want *w);
+int policy_self(struct policy_env *e, const char *name, size_t len,
+    unsigned attempt, struct ipaddr *out);
+/* Check a ROUTE to a peer, which may be NULL. 0 or -errno. */
+int
+policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q);
+/* May a peer keep this allowed IP? */
+bool policy_keeps_prefix(
+    const struct policy_env *e, const struct ipnet *net, const struct peer *q);
+/* The peer's name and key for matching against access rules. Each is NULL if it
+ * cannot be trusted. */
+const char *policy_proven_name(
+    const struct policy_env *e, const struct rules *r, const struct peer *q);
+const uint8_t *policy_proven_key(const struct peer *q);
+/* May current signed rules still be missing? Default deny applies meanwhile. */
+static inline bool
+policy_awaits_rules(const struct policy_env *e)
+{
+	const struct rules *r = &e->rules[RULES_SIGNED];
+
+	return e->denies || r->version < e->pol->required_rules ||
+	       (r->head == NULL && e->ledger.head.has_rules);
+}
+/* Does this host have access rules, or wait for them? */
+static inline bool
+policy_filters(const struct policy_env *e)
+{
+	return e->rules[RULES_SIGNED].head != NULL ||
+	       e->rules[RULES_LOCAL].head != NULL || policy_awaits_rules(e);
+}
+/* This host's overlay address. Until a SELF request sets it, the previous run's
+ * address is used, so that open connections survive a restart. */
+static inline const struct ipaddr *
+policy_own_addr(const struct policy_env *e)
+{
+	return e->self.len != 0 ? &e->self : &e->adopted_self;
+}
+static inline bool
+policy_is_dual_stack(const struct policy_env *e)
+{
+	return is_dual_stack(&e->pol->ranges, &e->pol->overlay);
+}
+/* Does the peer that has this allowed IP also get its overlay_ipv6()? */
+bool policy_adds_ipv6(const struct policy_env *e, const struct ipnet *net);
+/* Check only the endpoint. 0 or -errno. */
+int policy_endpoint(struct policy_env *e, const struct want *w);
+/* Check whether an address may have an unreachable route. 0 or -errno. */
+int policy_vacant(struct policy_env *e, const struct ipaddr *a);
+/* The prefix length for the unreachable route to a: /32 or /128, except that
+ * with --exclusive-net the network address stands for the whole overlay. */
+uint8_t
+policy_unreachable_bits(const struct policy_env *e, const struct ipaddr *a);
+
+/* struct priv and its parts: the process state that the functions below use. */
+
+/* The WireGuard key pair and listen port. priv is protected except during
+ * use. */
+struct wgkey {
+	uint8_t *priv;
+	uint8_t pub[WG_KEY_LEN];
+	uint16_t port; /* the listen port to set; 0: not known yet */
+	uint16_t asked; /* the requested port, even if it was in use */
+	uint16_t listening; /* the port that was last set, or 0 */
+	bool may_move_port; /* behind NAT, a busy port may be replaced */
+	int fd; /* the key file; -1 after the one rekey allowed per run */
+	bool was_set; /* the last setup_link() set the key or the port */
+};
+
+/* Decides which requests are allowed, see wesher-priv(8). */
+enum priv_state { PS_START, PS_READY, PS_UP, PS_SYNCED, PS_LEAVING };
+
+/* A request that is answered after the next apply_flush(). */
+struct pend {
+	struct priv_result res;
+	struct peer *p; /* NULL for PEER_DEL and ROUTE */
+	int wg, rt; /* indexes into batch.wg and batch.add, or -1 */
+	bool fresh; /* the peer is new to the kernel */
+	bool route; /* a route to the peer must be added */
+};
+
+#define BATCH 512
+/* Queue entries that apply_reserve() guarantees. The worst case is a PEER_SET
+ * that replaces two devices of other members and takes over a prefix. */
+#define BATCH_STEP_MAX 12
+/* Kernel updates that are queued until apply_flush(). */
+struct batch {
+	size_t withheld; /* the fuzzer shortens the queues by so many entries */
+	int wgerr[BATCH], delerr[BATCH], adderr[BATCH];
+	size_t nwg, ndel, nadd, npend;
+	struct wg_change wg[BATCH];
+	struct rtnl_change del[BATCH], add[BATCH];
+	struct pend pend[BATCH];
+};
+
+/* The nftables table. */
+struct table {
+	/* Prebuilt netlink messages: the forwarding and the filter chains. */
+	const void *routes, *rules;
+	size_t nroutes, nrules;
+	int64_t held_since; /* since when the inherited table is kept; or 0 */
+	int64_t at; /* when the next deferred load or retry is due; or 0 */
+	uint64_t blocked; /* dropped packets, as last read from the kernel */
+	uint64_t foreign_changes; /* notifications about any nftables table */
+	struct table_input {
+		uint16_t ports[2]; /* wanted and current WireGuard port */
+		struct ipaddr self;
+		bool knows_lans;
+		uint16_t nlans;
+		struct ipnet
+		    lans[RTNL_OWN_MAX]; /* public IPv6, of an exit node */
+	} input; /* a change of these values forces a reload */
+	bool is_loaded;
+	/* The table of an earlier run is deleted when the start has succeeded. */
+	bool is_unneeded;
+	bool has_filter; /* the loaded table has the access rule chains */
+	bool falls_back; /* load default deny in place of the access rules */
+	bool is_cut; /* no filter could be loaded, so the peers are removed */
+	bool lost_peers; /* the next repair must restore the removed peers */
+	struct priv_result reported; /* the filter state that was sent last */
+	int error; /* the last error, so that it is logged once; or 0 */
+};
+
+/* Signed access rules while they are received, and their file. */
+struct access {
+	int fd;
+	/* The slot (0 or 1) for the next document, in memory and in the
+	 * file. */
+	bool slot, file_slot;
+	bool is_unsaved;
+	_Alignas(struct rules_head) uint8_t document[2][RULES_BYTES_MAX];
+};
+
+/* The state of the latest request to wesher-hosts. */
+struct names {
+	size_t nrows;
+	bool is_waiting; /* the answer has not come yet */
+	bool was_check; /* the request was a periodic check, not an update */
+	int64_t late_at; /* when a missing answer is reported, or 0 */
+	int error; /* the last error, so that it is logged once; or 0 */
+};
+
+#define OUTQ_MAX	  4352 /* records queued for the gossip process */
+#define DISPATCH_READ_MAX 256 /* records read at a time */
+
+/* The caller sets env.now and env.wall. */
+struct priv {
+	struct policy_env env;
+	enum priv_state state;
+	int boundary; /* the socket to the gossip process */
+	struct wgkey *wgkey;
+	uid_t user; /* uid of the gossip process */
+	char name[NAME_MAX_LEN + 1]; /* the kernel's host name */
+
+	/* Rate limits. */
+	struct bucket changes, vacants; /* for most requests, and for VACANT */
+	struct bucket log_limit; /* log lines about refusals and repairs */
+	struct bucket rule_notices; /* immediate reactions to rule changes */
+	struct bucket net_notices; /* quick rescans of the host's network */
+	uint64_t refused; /* number of refused requests */
+
+	/* Start and length of the output queue in the ring buffer `out`. */
+	size_t outhead, nout;
+	bool stats; /* STATs are being sent */
+	bool adopting; /* these STATs describe the adopted peers */
+	uint32_t stats_seq;
+	uint8_t next_stat_key[WG_KEY_LEN]; /* key of the next STAT */
+	struct priv_net net; /* the NET record that was sent last */
+	uint8_t layers, landlock; /* sandbox layers, as in NET */
+
+	/* When the gossip process last wrote and read, and the peers were dumped. */
+	int64_t heard_at, sent, dumped_at;
+	/* When the next repair, network scan and hosts update are due; or 0. */
+	int64_t repair_at, net_at, hosts_at;
+	int64_t foreign_repair_at; /* last repair after an outside change */
+	int64_t repair_wait; /* retry backoff while repairs fail; or 0 */
+	bool hosts_check_only; /* no peer changed since the last hosts update */
+	bool bypassing; /* gossip and WireGuard are routed past a VPN */
+	int routing_error; /* the last error, so that it is logged once; or 0 */
+	struct names names;
+	struct table table;
+
+	/* These are placed last, since most of their pages stay untouched. */
+	struct access access;
+	struct batch batch;
+	union priv_msg out[OUTQ_MAX];
+};
+
+/* schedule.c */
+
+#define HOSTS_DELAY	200 /* collects changes of peers into one write */
+#define HOSTS_TIMEOUT	10000
+#define HOSTS_END_WAIT	2500 /* wesher-hosts may wait 2 s for its lock */
+#define NET_SETTLE	100 /* delay from a network change to the rescan */
+#define NET_DELAY	1000 /* replaces NET_SETTLE when rate limited */
+#define REPAIR_INTERVAL 60000
+#define REPAIR_RETRY	2000 /* doubled at each failure, up to REPAIR_INTERVAL */
+/* A suspend can look like WAIT_MAX of silence, which must not trip the watchdog. */
+#define WAIT_MAX 10000
+
+/* Schedule an update of /etc/hosts, or a rescan of the host's network. */
+void schedule_hosts(struct priv *p);
+void schedule_net(struct priv *p);
+/* Another program changed the interface or its routes: repair at once, but not
+ * more often than every NET_DELAY, and not while repairs fail. */
+void schedule_repair(struct priv *p);
+/* The time from env.now until something is due, at most WAIT_MAX. */
+int schedule_wait(const struct priv *p);
+
+/* dispatch_queue.c */
+
+/* Queue one record. */
+void dispatch_put(struct priv *p, const void *rec);
+/* Queue HELLO, a KEPT for each adopted prefix, and a STAT for each adopted peer. */
+void dispatch_hello(struct priv *p);
+/* Queue the state of the filter, if it has changed. */
+void dispatch_filter_state(struct priv *p);
+/* Send what is queued until the socket is full. 0, or -1: it is closed. */
+int dispatch_write(struct priv *p);
+/* The poll(2) events to wait for on the socket to the gossip process. */
+short dispatch_events(const struct priv *p);
+/* Is a closed socket worth a log line? A gossip process that refuses to start closes
+ * it, and logs the cause itself. */
+bool dispatch_close_is_error(const struct priv *p);
+
+/* device.c */
+
+#define DUMP_SMALL_PEERS 64 /* peers that fit into one netlink message */
+#define STATS_INTERVAL	 200
+#define DUMP_MAX_AGE(p) \
+	((p)->env.peers.n <= DUMP_SMALL_PEERS ? 20 : STATS_INTERVAL)
+
+/* Store what the kernel says about a peer in the table. */
+void device_cache_peer(struct priv *p, struct peer *q, const struct wg_peer *k);
+/* Read the device into d, and the state of its peers into the table. 0 or -errno. */
+int device_read(struct priv *p, struct wg_device *d);
+/* Read the counters of the peers unless they are younger than DUMP_MAX_AGE. */
+void device_refresh(struct priv *p);
+/* Remove all peers from the kernel, but not from the table. */
+void device_remove_peers(unsigned ifindex);
+
+/* subnets.c */
+
+/* The smallest network of this host that contains the prefix, or NULL. Its ip is the
+ * host's address. */
+const struct ipnet *
+subnets_lan_of(const struct policy_env *e, const struct ipnet *prefix);
+/* The length of the shortest route of the main table that may serve this accepted
+ * prefix; 0 if the prefix has no routes to the interface at present. */
+uint8_t
+subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix);
+/* Set the routes of the accepted prefixes. Returns how many there were, or -errno
+ * (logged). */
+int subnets_set(struct priv *p);
+/* Call subnets_set() if a peer has gained or lost ::/0. */
+void subnets_follow_exit_node(struct priv *p);
+/* Fill in a NET record: whether this host forwards packets, and which accepted
+ * prefixes lie within its local networks. */
+void subnets_fill_net(struct priv *p, struct priv_net *n);
+
+/* filter.c */
+
+/* Append the nftables chains that enforce r. `base` names their base chain. */
+void filter_write(
+    struct nft *n, struct priv *p, const struct rules *r, const char *base);
+
+/* table.c */
+
+/* Load the nftables table, unless it is not needed. 0, or -errno and no change. */
+int table_try_load(struct priv *p, bool falls_back);
+/* Like table_try_load(), but on failure a host with access rules falls back to
+ * default deny and returns 0. If that fails too, all tunnels are removed. */
+int table_load(struct priv *p);
+/* Call table_load(), unless the table is current or its reload is deferred. */
+int table_set(struct priv *p);
+/* Begin or end default deny for a host without signed rules; call apply_flush() first.
+ * False: default deny has ended, or this kernel cannot filter. */
+bool table_deny(struct priv *p, bool on);
+/* Load the table again if a different program has changed it. */
+void table_handle_events(struct priv *p);
+
+/* apply_batch.c */
+
+/* Ensure BATCH_STEP_MAX free entries in each queue, flushing if necessary. */
+void apply_reserve(struct priv *p);
+/* Queue overlay_ipv6() of a peer's allowed IP, if policy_adds_ipv6(). apply_wg() does so
+ * by itself. */
+void apply_ipv6(struct priv *p, const uint8_t *key, struct ipnet net);
+/* Queue single changes, after apply_reserve(). */
+void apply_wg(struct priv *p, enum wg_op op, const struct wg_peer *w);
+void apply_route(struct priv *p, const struct rtnl_change *c);
+/* Add or delete an unreachable route. */
+void apply_unreachable(struct priv *p, bool del, const struct ipaddr *a);
+/* Queue the answer r to a request about q, which may be NULL. */
+struct pend *
+apply_pending(struct priv *p, struct peer *q, const struct priv_result *r);
+/* Remove a peer from the table; its address becomes vacant. */
+void apply_vacate(struct priv *p, struct peer *q);
+/* Delete routes, change peers, add routes, and then answer each request. */
+void apply_flush(struct priv *p);
+
+/* prefixes.c */
+
+/* Queue changes of allowed IPs. prefix_revoke() skips the peer table. */
+int prefix_assign(struct priv *p, const struct ipnet *net, struct peer *q);
+void prefix_remove(struct priv *p, const struct ipnet *net);
+void prefix_revoke(struct priv *p, const struct ipnet *net);
+/* Queue each prefix of q again, or remove it if the policy forbids it. */
+void prefixes_restore(struct priv *p, const struct peer *q);
+
+/* apply.c */
+
+/* Carry out a request that the policy allowed. The table changes here; the
+ * kernel changes in apply_flush(), which also answers. 0, or -ENOMEM. */
+int apply_set(struct priv *p, const struct want *w, struct priv_result *r);
+void apply_del(struct priv *p, struct peer *q, struct priv_result *r);
+/* Give a prefix to q, or remove it if q is NULL. 0 or -errno. */
+int apply_prefix(struct priv *p, const struct ipnet *net, struct peer *q,
+    struct priv_result *r);
+/* Keep a vacant address unreachable for `seconds`; 0 deletes the route. */
+int apply_vacant(struct priv *p, const struct ipaddr *a, uint32_t seconds);
+/* Remove a peer from table and kernel. keep, unless NULL, is an address that
+ * another peer takes over: its route stays. */
+void apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep);
+
+/* access.c */
+
+/* Save that signed rules exist, and the enforced document if there is one. After a
+ * failure repair() tries again. */
+void access_save(struct priv *p);
+/* Receive a chunk of signed access rules. Returns 1 if more must follow, 0 once
+ * the rules are enforced, or -errno. */
+int access_receive_chunk(struct priv *p, const struct priv_rules_part *m);
+
+/* routing.c */
+
+/* Update the policy routing rules for the network in env.host. Returns 1 if
+ * mesh traffic bypasses another VPN, 0 if no bypass is needed, or -errno. */
+int routing_set(struct priv *p);
+/* Log the result of routing_set(), if it differs from the previous result. */
+void routing_report(struct priv *p, int result);
+/* Call routing_set(), and log the result unless a network rescan is pending. */
+void routing_repair(struct priv *p);
+/* Remove the rules, the routes of the accepted prefixes, and the nftables table. */
+void routing_clear(void);
+
+/* setup.c */
+
+/* Read the private key from fd, and keep fd for a rekey. Errors are fatal. */
+void setup_key(struct wgkey *k, int fd);
+/* Generate a private key, save it and set it on the interface. 0 or -errno. */
+int setup_rekey(struct wgkey *k, unsigned ifindex);
+
+/*
+ * Make or adopt the interface and bring it up. Key and port are set only if
+ * they differ; with may_move_port, a port that is in use is replaced. Each repair
+ * repeats this. 0, or -errno and *why; then a new interface has been deleted.
+ */
+int setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
+    bool *created, const char **why);
+
+/* Remove the interface, the rules and the unreachable routes. 0, or -1 (logged). */
+int setup_unlink(const struct policy *pol);
+
+/* names.c */
+
+/* Send the names of the peers to wesher-hosts. */
+void names_send(struct priv *p);
+/* Process the answer of wesher-hosts, if it has arrived. */
+void names_read_answer(struct priv *p);
+/* Report that the answer is overdue. */
+void names_report_timeout(struct priv *p);
+/* Let the last request finish, and with `removes` remove wesher's /etc/hosts entries.
+ * 0, or -1 (logged). */
+int names_end(struct priv *p, bool removes);
+
+/* repair.c */
+
+/*
+ * At startup, add the peers that are already on the interface to the peer
+ * table. Delete peers whose first allowed IP is not an overlay address, and
+ * additional allowed IPs that the options forbid. Returns 0 or -errno.
+ */
+int repair_adopt(struct priv *p);
+/* Repair the unreachable routes, without a flush. Returns how many were
+ * missing. */
+size_t repair_unreachable(struct priv *p);
+/* Restore the interface, peers and routes to match the peer table. */
+void repair(struct priv *p);
+
+/* request_dispatch.c */
+
+/* Serve waiting requests. On -1 the caller must kill the gossip process. */
+int dispatch_read(struct priv *p);
+/* Serve one record of n bytes. Answers follow apply_flush(). 0 or -1, as above. */
+int dispatch_one(struct priv *p, const union priv_msg *m, size_t n);
+/* Send LEAVE or STOP; no request is answered afterwards. */
+void dispatch_end(struct priv *p, enum priv_type how);
+
+/* timers.c */
+
+/* Read the network of the host, and send a NET if it has changed. */
+void timers_read_net(struct priv *p);
+/* Run expired timers. Returns 0, or -1 (logged) if the gossip process hangs. */
+int timers_run(struct priv *p);
+
+/* loop.c */
+
+struct loop {
+	struct priv *p;
+	pid_t child;
+	int logfd; /* the log pipe */
+	int sigfd; /* signalfd(2) */
+};
+
+/* Set env.now and env.wall. */
+void loop_clock(struct priv *p);
+/*
+ * Serve until the gossip process has ended. Returns the exit status, which is 0
+ * after a leave or a stop. After a leave, the interface and the /etc/hosts
+ * entries are removed.
+ */
+int loop_run(struct loop *l);
+
+#endif

@@ -1,0 +1,53 @@
+/*
+ * Sets the timers that timers.c runs. Work is delayed briefly, so that a burst
+ * of changes triggers it only once.
+ */
+#include "wesher/policy/policy.h"
+
+void
+schedule_hosts(struct priv *p)
+{
+	p->hosts_check_only = false;
+	if (p->hosts_at == 0)
+		p->hosts_at = p->env.now + HOSTS_DELAY;
+}
+
+void
+schedule_net(struct priv *p)
+{
+	if (p->net_at == 0)
+		p->net_at = p->env.now +
+			    (bucket_take(&p->net_notices, p->env.now)
+				    ? NET_SETTLE
+				    : NET_DELAY);
+}
+
+void
+schedule_repair(struct priv *p)
+{
+	int64_t at = p->foreign_repair_at + NET_DELAY;
+
+	if (at < p->env.now)
+		at = p->env.now;
+	/* repair_at is 0 before READY */
+	if (at < p->repair_at && p->repair_wait == 0)
+		p->repair_at = p->foreign_repair_at = at;
+}
+
+int
+schedule_wait(const struct priv *p)
+{
+	const int64_t silence = PRIV_SILENCE_MAX * 1000 + 1;
+	const int64_t at[] = {p->net_at, p->repair_at,
+	    p->names.is_waiting ? p->names.late_at : p->hosts_at, p->table.at,
+	    p->heard_at + silence, p->nout > 0 ? p->sent + silence : 0};
+	int64_t wait = WAIT_MAX;
+	size_t i;
+
+	if (p->state == PS_LEAVING)
+		return 1000;
+	for (i = 0; i < sizeof(at) / sizeof(at[0]); i++)
+		if (at[i] != 0 && at[i] - p->env.now < wait)
+			wait = at[i] - p->env.now;
+	return wait < 0 ? 0 : (int)wait;
+}

@@ -1,0 +1,316 @@
+/*
+ * The routes of the prefixes that this host accepts: wesher-priv(8), Accepted prefixes.
+ * They follow from the options and the host's own networks, and lead to the interface
+ * whether or not a member routes them. So no packet for such a prefix leaves by the
+ * default route. Also whether this host has routes to the networks that it advertises.
+ */
+#include <sys/param.h>
+#include <sys/socket.h>
+
+#include <linux/rtnetlink.h>
+
+#include <string.h>
+
+#include "wesher/policy/policy.h"
+
+const struct ipnet *
+subnets_lan_of(const struct policy_env *e, const struct ipnet *prefix)
+{
+	const struct ipnet *smallest = NULL;
+	const struct rtnl_own *o;
+
+	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
+		if (!o->hidden && !o->tunnel &&
+		    o->net.bits >= PREFIX_BITS_MIN &&
+		    ipnet_covers(&o->net, prefix) &&
+		    (smallest == NULL || o->net.bits > smallest->bits))
+			smallest = &o->net;
+	return smallest;
+}
+
+/* Is the prefix just the address of a gateway or a nameserver? */
+static bool
+is_needed_locally(const struct policy_env *e, const struct ipnet *prefix)
+{
+	return prefix->bits == prefix->ip.len * 8 &&
+	       (ipaddr_in(&prefix->ip, e->host.gw, e->host.ngw) ||
+		   ipaddr_in(&prefix->ip, e->dns, e->ndns));
+}
+
+uint8_t
+subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix)
+{
+	const struct route_options *r = &e->pol->ranges;
+	const struct ipnet *own = subnets_lan_of(e, prefix);
+	size_t i;
+
+	for (i = 0; i < r->nadvertised; i++)
+		if (ipnet_covers(&r->advertised[i], prefix))
+			return 0;
+	return own == NULL		      ? prefix->bits
+	       : is_needed_locally(e, prefix) ? 0
+					      : own->bits;
+}
+
+static struct rtnl_fixed
+throw_route(struct ipnet net)
+{
+	size_t i;
+
+	for (i = net.bits; i < net.ip.len * 8U; i++)
+		net.ip.b[i / 8] &= (uint8_t) ~(0x80 >> i % 8);
+	return (struct rtnl_fixed){net, RTN_THROW, true};
+}
+
+/* Add a throw route for net if it is part of an accepted prefix that wins over a
+ * LAN. Returns the number of routes. */
+static size_t
+keep_local(const struct policy_env *e, struct ipnet net, struct rtnl_fixed *v)
+{
+	const struct route_options *r = &e->pol->ranges;
+	size_t i;
+
+	*v = throw_route(net);
+	for (i = 0; i < r->n; i++)
+		if (ipnet_covers(&r->v[i].net, &net) &&
+		    subnets_lan_of(e, &r->v[i].net) != NULL)
+			return 1;
+	return 0;
+}
+
+/* A more specific route through a gateway would win over an accepted prefix in the
+ * main table, so each such route gets a copy that leads to the interface. */
+static size_t
+override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
+{
+	size_t i, k, count, n = 0;
+	const struct rtnl_fixed *f = rtnl_gateway_routes(AF_UNSPEC, &count);
+
+	for (i = 0; i < count && n < RTNL_OVERRIDES_MAX; i++, f++) {
+		for (k = 0; k < e->host.nown &&
+			    !ipnet_contains(&f->dst, &e->host.own[k].net.ip);
+		     k++)
+			continue;
+		if (k == e->host.nown && f->dst.bits != 0 &&
+		    accepted_prefix_find(&e->pol->ranges, &f->dst, NULL) !=
+			NULL)
+			v[n++] = (struct rtnl_fixed){f->dst, RTN_UNICAST, true};
+	}
+	return n;
+}
+
+/* List the wanted routes in v. An accepted prefix falls back to a throw route,
+ * because an unreachable route would also fail lookups bound to an
+ * interface. A prefix within a LAN stays out of the main table, where WireGuard and
+ * the addresses that are kept local must find the LAN. */
+static size_t
+list_wanted_routes(const struct policy_env *e, struct rtnl_fixed *v)
+{
+	const struct route_options *r = &e->pol->ranges;
+	const struct ipnet all = {.ip.len = 4};
+	size_t i, n = r->n > 0 ? override_gateway_routes(e, v) : 0;
+
+	for (i = 0; i < e->host.ngw; i++)
+		n += keep_local(e, ipnet_host(&e->host.gw[i]), v + n);
+	for (i = 0; i < e->ndns; i++)
+		n += keep_local(e, ipnet_host(&e->dns[i]), v + n);
+	for (i = 0; i < e->host.nown; i++)
+		if (!e->host.own[i].hidden)
+			n += keep_local(e, e->host.own[i].net, v + n);
+	for (i = 0; i < r->n; i++) {
+		const struct ipnet net = r->v[i].net;
+		const uint8_t bits = subnets_route_bits(e, &net);
+		const bool in_lan = bits < net.bits;
+
+		if (bits == 0)
+			continue;
+		v[n++] = (struct rtnl_fixed){
+		    net, in_lan ? RTN_UNREACHABLE : RTN_THROW, in_lan};
+		v[n++] = (struct rtnl_fixed){net, RTN_UNICAST, in_lan};
+	}
+	if (!r->uses_exit_node)
+		return n;
+	for (i = 0; i < PRIVATE_NETS; i++)
+		v[n++] = (struct rtnl_fixed){private_nets[i], RTN_THROW, true};
+	for (i = 0; i < r->nadvertised; i++)
+		v[n++] = (struct rtnl_fixed){
+		    *real_network(r, &r->advertised[i]), RTN_THROW, true};
+	v[n++] = (struct rtnl_fixed){all, RTN_UNREACHABLE, true};
+	v[n++] = (struct rtnl_fixed){all, RTN_UNICAST, true};
+	return n;
+}
+
+/* Complete the n routes of a dual-stack host. Unless the exit node carries IPv6, such
+ * packets keep their route, on which the kill switch refuses them at once. */
+static size_t
+add_ipv6_routes(const struct policy_env *e, struct rtnl_fixed *v, size_t n)
+{
+	const struct ipnet members = overlay_ipv6_net(&e->pol->overlay);
+	size_t i;
+
+	v[n++] = (struct rtnl_fixed){members, RTN_UNREACHABLE, false};
+	if (e->has_ipv6)
+		v[n++] = (struct rtnl_fixed){members, RTN_UNICAST, false};
+	if (e->pol->ranges.uses_exit_node && e->has_ipv6 &&
+	    !e->lacks_ipv6_exit) {
+		for (i = 0; i < e->host.nown; i++)
+			if (ipnet_covers(&global_unicast, &e->host.own[i].net))
+				v[n++] = throw_route(e->host.own[i].net);
+		v[n++] = (struct rtnl_fixed){global_unicast, RTN_UNICAST, true};
+	}
+	/* The kernel takes no IPv6 route to an interface without IPv6. */
+	for (i = 0; !e->has_ipv6 && i < n; i++)
+		if (v[i].dst.ip.len == 16 && v[i].type == RTN_UNICAST)
+			v[i].type = v[i].for_exit ? RTN_UNREACHABLE : RTN_THROW;
+	return n;
+}
+
+/* Set the interface's link group and forwarding. The group also tells the next
+ * run that wesher may have enabled forwarding. */
+static void
+set_link(struct priv *p)
+{
+	const struct route_options *r = &p->env.pol->ranges;
+	const uint32_t group = r->n > 0 || r->is_gateway ? RTNL_GROUP : 0;
+	struct rtnl_link l;
+
+	if (rtnl_link_get(p->env.pol->interface, &l) != 0 ||
+	    (group == 0 && l.group != RTNL_GROUP))
+		return;
+	if (l.group != group || p->state == PS_START ||
+	    (r->is_gateway && !rtnl_forwards(4, l.ifindex)))
+		(void)rtnl_link_set_forwarding(
+		    l.ifindex, group, r->is_gateway || rtnl_forwards(4, 0));
+}
+
+int
+subnets_set(struct priv *p)
+{
+	static struct rtnl_fixed want[RTNL_FIXED_MAX];
+	struct policy_env *e = &p->env;
+	const struct ipaddr *self = policy_own_addr(e);
+	size_t count = list_wanted_routes(e, want);
+	int n;
+
+	set_link(p);
+	e->has_ipv6 = self->len == 4 && rtnl_addr_set_ipv6(e->ifindex, self,
+					    policy_is_dual_stack(e));
+	if (policy_is_dual_stack(e))
+		count = add_ipv6_routes(e, want, count);
+	n = rtnl_fixed_set(e->ifindex, want, count);
+	if (n < 0 && bucket_take(&p->log_limit, p->env.now))
+		log_warnx("cannot add the routes of --accept-routes and "
+			  "--exit-node: %s\tevent=kernel-error",
+		    strerror(-n));
+	return n;
+}
+
+void
+subnets_follow_exit_node(struct priv *p)
+{
+	struct policy_env *e = &p->env;
+	const bool lacked = e->lacks_ipv6_exit;
+
+	e->lacks_ipv6_exit = !prefix_find(
+	    &e->peers, &(struct ipnet){.ip.len = 16});
+	if (e->pol->ranges.uses_exit_node && lacked != e->lacks_ipv6_exit)
+		(void)subnets_set(p);
+}
+
+/* What the routes say about the advertised networks: wesher-priv(8), Advertised
+ * networks. */
+struct evidence {
+	size_t n;
+	const struct ipnet *net[ADVERTISED_MAX];
+	/* Twice the length of the closest route, plus 1 if it is usable; 0: none. */
+	uint16_t rank[ADVERTISED_MAX];
+	bool has_default;
+};
+
+static void
+weigh_route(void *arg, const struct ipnet *dst, bool is_usable)
+{
+	struct evidence *v = arg;
+	size_t i;
+
+	v->has_default |= is_usable && dst->bits < RTNL_NETWORK_BITS;
+	for (i = 0; i < v->n && dst->bits >= RTNL_NETWORK_BITS; i++)
+		if (ipnet_overlaps(dst, v->net[i]))
+			v->rank[i] = (uint16_t)MAX(v->rank[i],
+			    2 * MIN(dst->bits, v->net[i]->bits) + is_usable);
+}
+
+static void
+find_lacking_routes(const struct policy_env *e, uint8_t len, struct priv_net *n)
+{
+	static bool had_route[ADVERTISED_MAX];
+	const struct route_options *r = &e->pol->ranges;
+	struct evidence v = {.n = r->nadvertised};
+	const struct rtnl_own *o;
+	bool is_complete, in_site = false, by_default;
+	size_t i;
+
+	for (i = 0; i < v.n; i++)
+		v.net[i] = real_network(r, &r->advertised[i]);
+	/* A part of the routes proves nothing, so then only addresses count. */
+	if (!(is_complete = rtnl_routes_walk(len, e->ifindex, weigh_route, &v)))
+		memset(v.rank, 0, sizeof(v.rank));
+	for (o = e->host.own; o < e->host.own + e->host.nown; o++) {
+		weigh_route(&v, &o->net, o->is_plugged);
+		in_site |= o->net.ip.len == len &&
+			   in_private_nets(&o->net.ip) &&
+			   rtnl_is_uplink(&e->host, o->ifindex);
+	}
+	n->lacks_default |= len == 4 && r->is_exit_node && is_complete &&
+			    !v.has_default;
+	for (i = 0; i < v.n; i++) {
+		if (v.net[i]->ip.len != len)
+			continue;
+		had_route[i] |= v.rank[i] % 2;
+		by_default = v.has_default && !had_route[i] &&
+			     (in_site || !in_private_nets(&v.net[i]->ip));
+		n->assumes_route |= v.rank[i] == 0 && by_default;
+		if (v.rank[i] != 0 ? v.rank[i] % 2 == 0
+				   : is_complete && !by_default)
+			n->lacks_route[i / 8] |= (uint8_t)(1 << i % 8);
+	}
+}
+
+void
+subnets_fill_net(struct priv *p, struct priv_net *n)
+{
+	const struct policy_env *e = &p->env;
+	const struct route_options *r = &e->pol->ranges;
+	char own[IPNET_STRLEN], prefix[IPNET_STRLEN];
+	const struct ipnet *net;
+	size_t i;
+
+	/* Clearing net.ipv4.ip_forward also resets the interface's setting. */
+	if (r->is_gateway)
+		set_link(p);
+	n->forwards = host_forwards(r) &&
+		      rtnl_forwards(e->pol->overlay.ip.len, 0);
+	if (r->nadvertised > 0 || r->is_exit_node)
+		find_lacking_routes(e, e->pol->overlay.ip.len, n);
+	if (policy_is_dual_stack(e)) {
+		n->forwards_ipv6 = rtnl_forwards(16, 0);
+		n->has_ipv6_uplink = e->host.up[1].path.src.len != 0;
+		n->lacks_ipv6 = e->self.len != 0 && !e->has_ipv6;
+		if (r->nadvertised > 0 && r->has_ipv6_prefix)
+			find_lacking_routes(e, 16, n);
+	}
+	for (i = 0; i < r->n; i++) {
+		if ((net = subnets_lan_of(e, &r->v[i].net)) == NULL ||
+		    (net->bits < r->v[i].net.bits &&
+			subnets_route_bits(e, &r->v[i].net) != 0))
+			continue;
+		n->is_local[i] = 1 + (net->bits < r->v[i].net.bits);
+		if (n->is_local[i] == 2 && p->net.is_local[i] != 2)
+			log_warnx(
+			    "the local network of %s contains %s of "
+			    "--accept-routes: its packets stay outside of "
+			    "the tunnels\tevent=overlap",
+			    ipnet_str(net, own),
+			    ipnet_str(&r->v[i].net, prefix));
+	}
+}

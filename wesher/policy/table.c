@@ -1,0 +1,233 @@
+/*
+ * What the nftables table of this mesh contains: wesher-priv(8), The table. The command
+ * has written the chains that follow from the options. Nothing of the gossip process
+ * reaches the table but what wesher-priv has checked: addresses, a port and signed rules.
+ *
+ * A host that has access rules, or knows of them, is never left unfiltered: it enforces
+ * them, or else it is default deny, or else it has no tunnels.
+ */
+#include <sys/param.h>
+
+#include <netinet/ip6.h>
+
+#include <errno.h>
+#include <string.h>
+
+#include "common/nft/nft.h"
+#include "wesher/policy/policy.h"
+
+/* How long the previous run's table is kept after a restart, because access
+ * rules need the peers' names. Device names arrive last, hence the short wait
+ * even after all peers are named. */
+#define HOLD_TIME_UNNAMED 5000 /* ms */
+#define HOLD_TIME_NAMED	  1000
+
+/* Exit node kill switch: accept WireGuard's packets by port, as they have no
+ * uid. Drop packets from the overlay address, which belong in the tunnel. */
+static void
+write_kill_switch(struct nft *n, const struct table_input *in)
+{
+	size_t i;
+
+	for (i = 0; i < 2; i++) {
+		nft_rule(n, NFT_OWN_CHAIN);
+		nft_match_port(n, IPPROTO_UDP, false,
+		    (struct port_range){in->ports[i], in->ports[i]});
+		nft_verdict(n, NF_ACCEPT, NULL);
+	}
+	nft_rule(n, NFT_OWN_CHAIN);
+	nft_load_addr(n, 4, false);
+	nft_cmp(n, NFT_CMP_EQ, in->self.b, 4);
+	nft_verdict(n, NF_DROP, NULL);
+}
+
+/* A LAN has public IPv6 addresses too, which an exit node must not open. DHCPv6 assigns
+ * them as /128, so at least the /64 counts. */
+static void
+list_ipv6_lans(const struct rtnl_host *h, struct table_input *in)
+{
+	const struct rtnl_own *o;
+	struct ipnet *lan;
+
+	in->knows_lans = h->nown > 0;
+	for (o = h->own; o < h->own + h->nown; o++)
+		if (ipnet_contains(&global_unicast, &o->net.ip)) {
+			lan = &in->lans[in->nlans++];
+			lan->bits = (uint8_t)MAX(8, MIN(o->net.bits, 64));
+			memcpy(lan->ip.b, o->net.ip.b, lan->bits / 8);
+		}
+}
+
+static void
+write_exit_ipv6(struct nft *n, const struct table_input *in)
+{
+	const struct ipnet *lan;
+
+	for (lan = in->lans; lan < in->lans + in->nlans; lan++) {
+		nft_rule(n, NFT_EXIT_IPV6_CHAIN);
+		nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER,
+		    offsetof(struct ip6_hdr, ip6_dst), lan->bits / 8);
+		nft_cmp(n, NFT_CMP_EQ, lan->ip.b, lan->bits / 8);
+		nft_verdict(n, NFT_RETURN, NULL);
+	}
+	nft_rule(n, NFT_EXIT_IPV6_CHAIN);
+	nft_verdict(n, in->knows_lans ? NF_ACCEPT : NF_DROP, NULL);
+}
+
+static void
+write_table(struct nft *n, void *arg)
+{
+	static const struct rules none;
+	struct priv *p = arg;
+	const struct rules *r = p->env.rules;
+	const bool denies = p->table.falls_back || policy_awaits_rules(&p->env);
+
+	/* A leftover drop counter would make the next start assume a filter. */
+	if (p->table.has_filter && !policy_filters(&p->env)) {
+		nft_message(n, NFT_MSG_DELTABLE, 0);
+		nft_message(n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+	}
+	if (p->env.pol->ranges.is_exit_node) {
+		nft_chain(n, NFT_EXIT_IPV6_CHAIN, NULL, 0, 0);
+		write_exit_ipv6(n, &p->table.input);
+	}
+	if (p->env.pol->ranges.uses_exit_node) {
+		nft_chain(n, NFT_OWN_CHAIN, NULL, 0, 0);
+		write_kill_switch(n, &p->table.input);
+	}
+	nft_append(n, p->table.routes, p->table.nroutes);
+	n->set = NFT_FIXED_SETS_MAX;
+	if (policy_filters(&p->env))
+		nft_append(n, p->table.rules, p->table.nrules);
+	if (denies || r[RULES_SIGNED].head != NULL)
+		filter_write(n, p, denies ? &none : &r[RULES_SIGNED], "signed");
+	if (!denies && r[RULES_LOCAL].head != NULL)
+		filter_write(n, p, &r[RULES_LOCAL], "local");
+}
+
+/* Does the kernel lack nftables? Other errors may be temporary, such as
+ * EPERM for a table that a different program owns. */
+static bool
+kernel_lacks_nftables(const struct table *t, int err)
+{
+	return !t->has_filter &&
+	       (err == -EPROTONOSUPPORT || err == -EAFNOSUPPORT ||
+		   err == -EOPNOTSUPP || err == -ENOENT || err == -EINVAL);
+}
+
+int
+table_set(struct priv *p)
+{
+	struct table *t = &p->table;
+	struct table_input in = {.ports = {p->wgkey->port, p->wgkey->listening},
+	    .self = *policy_own_addr(&p->env)};
+
+	if (p->env.pol->ranges.is_exit_node)
+		list_ipv6_lans(&p->env.host, &in);
+	t->is_loaded &= memcmp(&in, &t->input, sizeof(in)) == 0;
+	t->input = in;
+	if (t->held_since != 0)
+		t->at = t->held_since + (p->env.peers.nadopted > 0
+						? HOLD_TIME_UNNAMED
+						: HOLD_TIME_NAMED);
+	return t->is_loaded || (t->held_since != 0 && p->env.now < t->at)
+		   ? 0
+		   : table_load(p);
+}
+
+int
+table_try_load(struct priv *p, bool falls_back)
+{
+	struct table *t = &p->table;
+	const bool filters = policy_filters(&p->env);
+	int err = 0;
+
+	t->falls_back = falls_back;
+	if (t->nroutes > 0 || filters)
+		err = nftables_load(write_table, p);
+	else if (t->has_filter &&
+		 ((err = nftables_delete()) == -EPERM || err == -ENOENT))
+		err = 0; /* another program owns the table, or has deleted it */
+	heap_trim(); /* The batch is by far the largest allocation. */
+	if (err == -EMSGSIZE && err != t->error)
+		log_warnx("the access rules are too large to load: in a "
+			  "container, set net.core.wmem_max=16777216 on its "
+			  "host, and restart wesher\tevent=kernel-error");
+	if (err != 0)
+		return err;
+	if (t->is_cut)
+		p->repair_at = p->env.now;
+	t->held_since = t->at = t->error = 0;
+	t->is_cut = false;
+	t->is_loaded = true;
+	t->has_filter = filters;
+	return 0;
+}
+
+int
+table_load(struct priv *p)
+{
+	struct table *t = &p->table;
+	const bool filters = policy_filters(&p->env);
+	const int err = table_try_load(p, false);
+
+	if (err == 0)
+		return 0;
+	if (err != t->error && err != -EMSGSIZE && p->state != PS_START)
+		log_warnx(
+		    "cannot load the nftables table: %s; tried again until "
+		    "it works\tevent=kernel-error",
+		    strerror(-err));
+	/* The routes stay, so packets for members are dropped and none leaves
+	 * unencrypted. */
+	if (filters && table_try_load(p, true) != 0 &&
+	    (p->state != PS_START || !kernel_lacks_nftables(t, err))) {
+		t->is_cut = t->lost_peers = true;
+		device_remove_peers(p->env.ifindex);
+	}
+	t->is_cut &= filters;
+	t->error = err;
+	t->is_loaded = false;
+	t->held_since = 0;
+	/* Retry by timer: nothing reports that a table's owner has exited. */
+	t->at = p->env.now + REPAIR_RETRY;
+	return filters && t->has_filter && !t->is_cut ? 0 : err;
+}
+
+bool
+table_deny(struct priv *p, bool on)
+{
+	const bool filtered = policy_filters(&p->env);
+	int err;
+
+	p->env.denies = on;
+	if ((err = table_try_load(p, false)) != 0 && !filtered &&
+	    kernel_lacks_nftables(&p->table, err))
+		p->env.denies = false;
+	else if (err != 0)
+		(void)table_load(p);
+	return p->env.denies;
+}
+
+/* The rate limit prevents a fight with a program that reverts each change. */
+void
+table_handle_events(struct priv *p)
+{
+	p->table.foreign_changes++;
+	if (!nftables_event_drain())
+		return;
+	/* A saved ruleset can bring back a table, or only its access rules. */
+	if (p->table.nroutes == 0 && !policy_filters(&p->env)) {
+		if (p->state != PS_START && nftables_delete() == 0)
+			log_warnx("deleted an old nftables table that a "
+				  "firewall has restored\tevent=repaired");
+		return;
+	}
+	p->table.has_filter |= nftables_counter(NFT_BLOCKED, &(uint64_t){0});
+	p->table.is_loaded = false;
+	if (!bucket_take(&p->rule_notices, p->env.now) || table_load(p) != 0)
+		schedule_net(p);
+	else if (p->table.error == 0 && bucket_take(&p->log_limit, p->env.now))
+		log_warnx("a different program changed the nftables table: "
+			  "loaded again\tevent=repaired");
+}

@@ -1,0 +1,261 @@
+#ifndef WESHER_SHARED_FORMATS_FORMATS_H
+#define WESHER_SHARED_FORMATS_FORMATS_H
+
+/*
+ * What the command and the daemon must agree on: records as bytes, the control socket,
+ * and the limits and packets that both know. Nothing here parses a gossip message.
+ */
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+
+#define CIPHER_KEYS_MAX	    9 /* cluster keys that can decrypt */
+#define GATEWAY_DEVICES_MAX 250
+#define INVITED_HOSTS_MAX   8 /* that wait for their admission at one member */
+#define META_MAX	    512 /* bytes of a member's metadata */
+#define SIGNING_SECRET_LEN  64
+#define RECORDS_DIGEST_LEN  16
+#define MESH_PASS_LEN	    16
+
+/* The expulsions that were known when a cluster key was made. Zeros: none. */
+struct key_basis {
+	uint32_t v1_sum; /* a checksum of the version 1 expulsions */
+	uint8_t digest[16]; /* a digest of all other expulsions */
+};
+
+/* A WireGuard peer without wesher. */
+struct offered_device {
+	char name[ROUTER_NAME_MAX + 1];
+	uint8_t attempt; /* selects the candidate for its overlay address */
+	uint8_t key[WG_KEY_LEN];
+};
+
+/* A hash that identifies a host. */
+struct fingerprint {
+	uint8_t b[16];
+};
+
+/* The nftables chains recognize these packets of the daemon. */
+#define DISCARD_PORT   9 /* of the datagram that starts a handshake */
+#define FORWARD_PROBES 6 /* datagrams of 1 to this many bytes */
+
+/*
+ * Without privileges, only a packet can change or read a set of the nftables table. A
+ * signal is a datagram of this many bytes to the forwarder's port on loopback, on which
+ * the chains of launch/dns_chains.c act.
+ */
+enum dns_signal {
+	DNS_SIGNAL_READY = 1,
+	DNS_SIGNAL_NOT_READY,
+	/* The table drops this one if a firewall has dropped the last query. */
+	DNS_SIGNAL_FIREWALL_TEST,
+	DNS_SIGNAL_WAKE /* no chain acts on it, but it wakes the forwarder */
+};
+#define DNS_READY_TIMEOUT_MS 3000
+
+/*
+ * The control socket, /run/wesher/<interface>.sock (SOCK_STREAM). The client
+ * writes a command, one line of at most 1,024 bytes; the daemon answers with one
+ * JSON object of at most 16 MiB, and closes. All but `monitor` must end within
+ * 10 s. Further lines are ignored: older commands send `rows`.
+ *
+ *   status   see JSON in wesher(8).
+ *   candidates NAME
+ * 	      {"candidates": [...]} of that member; see JSON in wesher(8).
+ *   monitor  events, one a line, until the client closes; see JSON in wesher(8).
+ * 	      8 such clients can connect, and 2 more of root's. A client that
+ * 	      reads nothing for 30 s is disconnected.
+ *   graph    {"name",
+ * 	      "members": [{"name", "state", "handshake" (age in s, or null),
+ * 	      "fresh" (younger than a session lives)}],
+ * 	      "reports": [{"from", "age" (s), "alive": [name, ...]}]}
+ * 	      The reports are the last push/pulls of up to 64 members, with up to
+ * 	      256 names each.
+ *   doctor-ask MEMBER tcp|icmp ADDR PORT
+ * 	      {"answered", "rules": "pass|block|unknown", "problems": [code, ...],
+ * 	      "no_snat"}: that member's view of this host's packet, within 2 s.
+ *   invited  {"invited": [{"name", "key", "proof"}]}: hosts that ask for their
+ * 	      admission
+ *   members  see JSON in wesher(8).
+ *   records [NAME]
+ * 	      what a command needs to sign; see report/records_json.c.
+ *   doctor [NAME]
+ * 	      probes the tunnels and updates the problems, within 6 s:
+ * 	      {"members": [{"name", "tunnel" (ok, silent, absent, or older if it
+ * 	      cannot be probed), "outside", "rtt_us", "mtu" (the largest packet
+ * 	      that passes), "overlay", "addr", "port", "code", "cause",
+ * 	      "firewall" (the host whose firewall a ping would test),
+ * 	      "gossip_blocked"}],
+ * 	      "skipped", "mtu"}
+ *   check [HOST[:PORT]]
+ * 	      see JSON in wesher(8); the answer takes up to 8 s.
+ *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],
+ *   admitted KEY TIME SIGNATURE, expel TIME SIGNATURE NAME,
+ *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD,
+ *   device-check [first] full|split NAME, device-remove NAME,
+ *   rules-part OFFSET BASE64, rules-load
+ * 	      {"ok": sentence} or {"error": sentence}; see wesher(8).
+ *   doctor-found [[code, subject, cause], ...]
+ * 	      the same; replaces the command's findings in the list of problems.
+ * 	      host_firewall means that ping passes, which makes it a note.
+ *   device-add KEY NAME
+ * 	      {"address", "port", "listen_port", "dns", "nets": [prefix, ...]}, or an error.
+ *
+ * Root can connect, and so can the group `wesher` if it exists. The table of
+ * control_ops.c says which commands are only for root. The client's uid at the time of
+ * connect(2) counts, so a client may drop root before it reads.
+ */
+#define CONTROL_LINE_MAX   1024
+#define CONTROL_ANSWER_MAX (16u << 20)
+
+#define CONTROL_WORDS 768 /* bytes of an "ok" or "error" sentence */
+
+/* Bytes that belong to somebody else, usually part of the input. */
+struct slice {
+	const uint8_t *p;
+	size_t len;
+};
+
+/* cursor.c */
+
+/* A position in the input. After a failure err stays set, and all reads fail. */
+struct cursor {
+	const uint8_t *p, *end;
+	bool err;
+};
+
+/* buf must stay valid while slices of it are in use. */
+void cursor_init(struct cursor *c, const void *buf, size_t len);
+
+/*
+ * Writing. The caller provides enough room. Each function returns the position
+ * of the next byte. Numbers are big-endian, in `width` bytes.
+ */
+
+static inline uint8_t *
+bytes_put(uint8_t *p, const void *data, size_t len)
+{
+	if (len > 0)
+		memcpy(p, data, len);
+	return p + len;
+}
+
+static inline uint8_t *
+number_put(uint8_t *p, uint64_t n, unsigned width)
+{
+	while (width-- > 0)
+		*p++ = (uint8_t)(n >> 8 * width);
+	return p;
+}
+
+/*
+ * Reading. A read past the end sets c->err. That read and all later ones return
+ * zero or NULL and copy nothing, so a decoder checks c->err once, at its end.
+ */
+
+static inline size_t
+cursor_left(const struct cursor *c)
+{
+	return c->err ? 0 : (size_t)(c->end - c->p);
+}
+
+/* Has all input been read, without an error? */
+static inline bool
+cursor_is_done(const struct cursor *c)
+{
+	return !c->err && c->p == c->end;
+}
+
+/* Step over n bytes, and return where they begin. */
+static inline const uint8_t *
+cursor_take(struct cursor *c, uint64_t n)
+{
+	if (c->err || n > cursor_left(c)) {
+		c->err = true;
+		return NULL;
+	}
+	c->p += n;
+	return c->p - n;
+}
+
+void cursor_copy(struct cursor *c, void *to, size_t len);
+uint64_t cursor_number(struct cursor *c, unsigned width);
+#define cursor_u8(c)  ((uint8_t)cursor_number(c, 1))
+#define cursor_u16(c) ((uint16_t)cursor_number(c, 2))
+#define cursor_u32(c) ((uint32_t)cursor_number(c, 4))
+/* A byte other than 0 or 1 is an error. */
+bool cursor_bool(struct cursor *c);
+/* Read an address of len bytes. Returns false unless len is 4 or 16. */
+bool cursor_ipaddr(struct cursor *c, size_t len, struct ipaddr *ip);
+/* Read [type][length][value], and point `item` at the value. */
+bool cursor_item(struct cursor *c, uint8_t *type, struct cursor *item);
+/* The bytes that have not been read. */
+#define cursor_rest(c) ((struct slice){(c)->p, cursor_left(c)})
+
+/* identifiers.c */
+
+#define KEY_TEXT 44 /* the length of a WireGuard key in base64 */
+
+/* An id of a key that reveals nothing about the key; never 0. */
+uint32_t cipher_key_id(const uint8_t key[CLUSTER_KEY_LEN]);
+/* Can a device have this name? */
+bool device_name_is_valid(const char *name, size_t len);
+/*
+ * Read a WireGuard key in base64 as Go does: line ends are skipped, and the
+ * unused bits of the last digit are ignored. Returns 0, or -1 when it has not
+ * 32 bytes.
+ */
+int meta_key_parse(const char *s, size_t len, uint8_t key[32]);
+
+/* invite_proof.c */
+
+/* Derive the public signing key from the invitation's seed. */
+void invite_signing_key(
+    const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN]);
+/* Compute the proof that the host with this name and identity has the invitation. */
+void invite_mac(const uint8_t secret[INVITE_SECRET_LEN],
+    const struct identity *id, const char *name, uint8_t mac[INVITE_MAC_LEN]);
+
+/* record_bytes.c */
+
+/* A record in messages, files and lines: wesher-protocol(7), RECORDS. */
+#define RECORD_BYTES_MAX (RECORD_TEXT - RECORD_TEXT_HEAD + 2 * ADMIN_SIG_LEN)
+#define RECORD_BASE64	 BASE64_SIZE(RECORD_BYTES_MAX)
+
+size_t record_put(const struct record *r, uint8_t b[RECORD_BYTES_MAX]);
+/* Read the record at the start of b. Returns its length, or 0 if it is malformed. No
+ * signature is checked. */
+size_t record_get(const uint8_t *b, size_t len, struct record *r);
+
+/* A record in base64. record_str() returns text. */
+const char *record_str(const struct record *r, char text[RECORD_BASE64]);
+bool record_parse(const char *text, struct record *r);
+
+/* Members tell records apart by the first bytes of their signatures. */
+#define RECORD_ID_LEN 8
+const uint8_t *record_id(const struct record *r);
+
+/* A record's version 1 signature; time 0: it has none. */
+struct admission record_v1_admission(const struct record *r);
+/* Was the record's version 1 signature made with one of these keys? */
+bool record_v1_sig_is_valid(const struct admins *by, const struct record *r);
+/*
+ * Wrap a version 1 signature in a record. If a->time is 0, the record gets the
+ * kind RECORD_NONE.
+ */
+void record_from_v1(struct record *r, const struct admission *a,
+    const struct identity *id, const char *name, size_t len);
+
+/* A ticket's id is the start of its key. As text it is hexadecimal. */
+uint64_t ticket_id(const uint8_t key[SIGNING_KEY_LEN]);
+#define TICKET_ID_TEXT 17
+const char *ticket_id_str(uint64_t id, char text[TICKET_ID_TEXT]);
+
+#endif

@@ -1,0 +1,13 @@
+/* Addresses that the internet does not route. */
+#include "wesher/shared/lib/lib.h"
+
+bool
+ipaddr_is_private(const struct ipaddr *a)
+{
+	if (a->len == 4)
+		return a->b[0] == 10 ||
+		       (a->b[0] == 172 && (a->b[1] & 0xf0) == 16) ||
+		       (a->b[0] == 192 && a->b[1] == 168) ||
+		       (a->b[0] == 100 && (a->b[1] & 0xc0) == 64);
+	return a->len == 16 && (a->b[0] & 0xfe) == 0xfc;
+}

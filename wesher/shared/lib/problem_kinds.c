@@ -1,0 +1,287 @@
+/* The codes of problems and notes: their names and remedies, and which hides which. */
+#include <string.h>
+
+#include "wesher/shared/lib/lib.h"
+
+/* clang-format off */
+const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
+    [PROBLEM_NO_NETWORK] = {.name = "no_network", .remedy =
+	"Check this host's network, and --bind-addr or --bind-iface."},
+    [PROBLEM_JOIN_UNRESOLVED] = {.name = "join_unresolved", .remedy =
+	"Check the spelling in --join, and this host's nameserver."},
+    [PROBLEM_JOIN_NO_ANSWER] = {.name = "join_no_answer", .remedy =
+	"Check that the host is up, and open that port for TCP and UDP in its firewall."},
+    [PROBLEM_JOIN_REFUSED] = {.name = "join_refused", .remedy =
+	"Check that wesher runs there with that port, and that no firewall rejects it."},
+    [PROBLEM_WRONG_KEY] = {.name = "wrong_key", .remedy =
+	"Give `wesher up` an invitation, or the key that `wesher key` prints there.",
+	.is_permanent = true},
+    [PROBLEM_JOIN_FAILED] = {.name = "join_failed", .remedy =
+	"Run `wesher check` with that host, and read the log there."},
+    [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
+	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
+    [PROBLEM_GAVE_UP] = {.name = "gave_up", .remedy =
+	"Stop the other host and run `wesher reload` here, or rename this host.",
+	.is_permanent = true},
+    [PROBLEM_OVERLAY_MISMATCH] = {.name = "overlay_mismatch", .remedy =
+	"Use the same --overlay-net on all hosts; to change it, run `wesher down` first.",
+	.is_permanent = true},
+    [PROBLEM_INVITATION_ENDED] = {.name = "invitation_ended", .remedy =
+	"Run `wesher invite` again, and keep it running until this host has joined.",
+	.is_permanent = true},
+    [PROBLEM_WRONG_NAME] = {.name = "wrong_name", .remedy =
+	"Correct the name and run `wesher up`. A clone needs a ticket or an invitation.",
+	.is_permanent = true, .warns = true},
+    [PROBLEM_RENAMED] = {.name = "renamed", .remedy =
+	"Keep the member's name with `wesher set --hostname NAME`.",
+	.warns = true},
+    [PROBLEM_TICKET_NAME] = {.name = "ticket_name", .remedy =
+	"Sign that name with `wesher invite --replace NAME`, or end the ticket.",
+	.warns = true},
+    [PROBLEM_NAME_SHARED] = {.name = "name_shared", .remedy =
+	"Run `wesher down` on one of the two. `wesher status --json` there shows its key.",
+	.warns = true},
+    [PROBLEM_NOT_ADMITTED] = {.name = "not_admitted", .remedy =
+	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",
+	.is_permanent = true},
+    [PROBLEM_STATE_NOT_SAVED] = {.name = "state_not_saved", .remedy =
+	"Check that the disk of /var/lib/wesher is writable and has free space."},
+    [PROBLEM_FORWARDING_OFF] = {.name = "forwarding_off", .remedy =
+	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1. "
+	"For IPv6, first change accept_ra from 1 to 2."},
+    [PROBLEM_FORWARD_FIREWALL] = {.name = "forward_firewall", .remedy =
+	"On that host, let packets from and to wesher's interface pass the chain FORWARD.",
+	.warns = true},
+    [PROBLEM_ROUTE_MISSING] = {.name = "route_missing", .remedy =
+	"On that host, check the link to that network, or add a route with `ip route add`."},
+    [PROBLEM_NO_ROUTER] = {.name = "no_router", .remedy =
+	"Check its subnet router or exit node: `wesher status` gives the route's reason."},
+    [PROBLEM_DNS_NOT_OFFERED] = {.name = "dns_not_offered", .remedy =
+	"Upgrade that host, or choose a nameserver here with `wesher set --dns ADDR`.",
+	.warns = true},
+    [PROBLEM_DNS_BLOCKED] = {.name = "dns_blocked", .remedy =
+	"On that host, accept input from wesher's interface, and check the access rules.",
+	.warns = true},
+    [PROBLEM_DNS_NO_ANSWER] = {.name = "dns_no_answer", .remedy =
+	"Check that nameserver, or choose a different one with `wesher set --dns ADDR`.",
+	.warns = true},
+    [PROBLEM_DNS_LOOP] = {.name = "dns_loop", .remedy =
+	"On the nameserver's host, choose a public one with `wesher set --dns ADDR`.",
+	.warns = true},
+    [PROBLEM_DNS_STOPPED] = {.name = "dns_stopped", .remedy =
+	"Restart wesher, and look for a killed process in the kernel's log.",
+	.warns = true},
+    [PROBLEM_PROCESS_STOPPED] = {.name = "process_stopped", .remedy =
+	"Restart wesher, and look for a killed process in the kernel's log.",
+	.warns = true},
+    [PROBLEM_CLOCK_SKEW] = {.name = "clock_skew", .remedy =
+	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`.",
+	.is_permanent = true},
+    [PROBLEM_FILTERED] = {.name = "filtered", .remedy =
+	"Open WireGuard's UDP port (51820 by default) in the firewalls of both hosts and providers."},
+    [PROBLEM_HOST_FIREWALL] = {.name = "host_firewall", .remedy =
+	"On that host, let packets from and to wesher's interface pass the firewall. "
+	"If it filters on purpose, allowing the gossip port (UDP) there is enough."},
+    [PROBLEM_MTU] = {.name = "mtu", .remedy =
+	"Lower the MTU on both hosts with `wesher set --mtu`."},
+    [PROBLEM_PSK_MISMATCH] = {.name = "psk_mismatch", .remedy =
+	"Give both hosts the same secret with `wesher set --psk-file FILE`."},
+    [PROBLEM_NO_RELAY] = {.name = "no_relay", .remedy =
+	"On a member with a public address, run `wesher set --relay 51900-51949`."},
+    [PROBLEM_RELAY_SILENT] = {.name = "relay_silent", .remedy =
+	"Open the UDP ports of --relay in the relay's firewall."},
+    [PROBLEM_RELAY_REFUSED] = {.name = "relay_refused", .remedy =
+	"Give the relay more ports with --relay, or add a second relay."},
+    [PROBLEM_NO_UDP] = {.name = "no_udp", .remedy =
+	"Let UDP pass, or give a member with a public address --relay."},
+    [PROBLEM_NO_FAMILY] = {.name = "no_family", .remedy =
+	"Give both hosts IPv4 or both IPv6, or let a member with both relay."},
+    [PROBLEM_NO_HELPER] = {.name = "no_helper", .remedy =
+	"Add a member with a public address, or forward the ports to one of the hosts."},
+    [PROBLEM_OLDER_RELEASE] = {.name = "older_release", .remedy =
+	"Upgrade that host."},
+    [PROBLEM_UNKNOWN] = {.name = "unknown", .remedy =
+	"Run `wesher doctor` on that host, and read the logs of both."},
+    [PROBLEM_ROUTE_CONFLICT] = {.name = "route_conflict", .remedy =
+	"Exclude the overlay network from the other VPN or route: see `ip rule` and `ip route`."},
+    [PROBLEM_NAME_LOOKUP] = {.name = "name_lookup", .remedy =
+	"Make /etc/hosts writable, remove other entries for that name, and check nsswitch.conf."},
+    [PROBLEM_STOPPED] = {.name = "stopped", .remedy =
+	"Start wesher with `wesher up`, or remove what is left with `wesher down`."},
+    [PROBLEM_CONNTRACK_FULL] = {.name = "conntrack_full", .remedy =
+	"Raise the sysctl net.netfilter.nf_conntrack_max.",
+	.warns = true},
+    [PROBLEM_OVERLAP] = {.name = "overlap", .remedy =
+	"Remove that address, or give the mesh a different --overlay-net.",
+	.warns = true},
+    [PROBLEM_RULES_MISSING] = {.name = "rules_missing", .remedy =
+	"Let this host reach a member that has the rules, or run `wesher rules apply`."},
+    [PROBLEM_RULES_BLOCK] = {.name = "rules_block", .remedy =
+	"Add a pass line to the access rules; `wesher rules explain` there shows why."},
+    [PROBLEM_GATEWAY_OFF] = {.name = "gateway_off", .remedy =
+	"Run `wesher set --gateway`, or remove the device."},
+    [PROBLEM_NO_RETURN_ROUTE] = {.name = "no_return_route", .remedy =
+	"Give that machine a route to the overlay network, or remove --no-snat."},
+    [PROBLEM_ROUTE_NOT_ACCEPTED] = {.name = "route_not_accepted", .remedy =
+	"Add that prefix to --accept-routes with `wesher set`."},
+    [PROBLEM_NOT_LISTENING] = {.name = "not_listening", .remedy =
+	"Start the service, and let it listen on that address, not only on 127.0.0.1."},
+    [PROBLEM_DEVICE_SILENT] = {.name = "device_silent", .remedy =
+	"Turn the device's tunnel on, and check that it reaches its gateway's WireGuard port."},
+    [PROBLEM_FILTER_FAILED] = {.name = "filter_failed", .remedy =
+	"Remove that cause, so that wesher can load its nftables table."},
+    [PROBLEM_MEMBER_REFUSED] = {.name = "member_refused", .remedy =
+	"See `wesher status NAME`, and look the reason up in wesher-messages(7)."},
+
+    [NOTE_UNADMITTED] = {.name = "unadmitted", .remedy =
+	"Get an invitation, or see `wesher help request`.",
+	.warns = true},
+    [NOTE_NAME_CLAIMED] = {.name = "name_claimed", .remedy =
+	"Rename one of the two hosts.",
+	.warns = true},
+    [NOTE_NAME_CASE] = {.name = "name_case", .remedy =
+	"Rename one of them.",
+	.warns = true},
+    [NOTE_KEY_MISSING] = {.name = "key_missing", .remedy =
+	"Wait for the key to spread, or upgrade those members.",
+	.warns = true},
+    [NOTE_DEFAULT_DENY] = {.name = "default_deny", .remedy =
+	"Wait until this host has joined and fetched the access rules.",
+	.warns = true},
+    [NOTE_SIGNER_RETIRED] = {.name = "signer_retired", .remedy =
+	"Run `wesher rules apply`.",
+	.warns = true},
+    [NOTE_MEMBERS_UNFILTERED] = {.name = "members_unfiltered", .remedy =
+	"Upgrade those members, and give them --admin-key.",
+	.warns = true},
+    [NOTE_RULES_DIFFER] = {.name = "rules_differ", .remedy =
+	"If this lasts, run `wesher rules apply`.",
+	.warns = true},
+    [NOTE_NO_TUNNEL] = {.name = "no_tunnel", .remedy =
+	"Run `wesher doctor`.",
+	.warns = true},
+    [NOTE_MISSED_ANSWERS] = {.name = "missed_answers", .remedy =
+	"Check its load and network, unless a member has just been down.",
+	.warns = true},
+    [NOTE_HOSTS_NOT_WRITTEN] = {.name = "hosts_not_written", .remedy =
+	"Make /etc/hosts writable, or run `wesher set --no-etc-hosts`.",
+	.warns = true},
+    [NOTE_PRIV_IS_ROOT] = {.name = "priv_is_root", .remedy =
+	"Run `useradd --system --no-create-home --shell /usr/sbin/nologin _wesher-priv`, "
+	"and restart wesher.",
+	.warns = true},
+    [NOTE_SANDBOX_INCOMPLETE] = {.name = "sandbox_incomplete", .remedy =
+	"Use a kernel and a container that allow those layers.",
+	.warns = true},
+    [NOTE_MEMBER_ABSENT] = {.name = "member_absent", .remedy =
+	"If it is gone for good, run `wesher forget NAME`."},
+    [NOTE_RELAYED] = {.name = "relayed", .remedy =
+	"For a direct path, forward the ports to one of the two hosts."},
+    [NOTE_GOSSIP_BLOCKED] = {.name = "gossip_blocked", .remedy =
+	"Check that wesher runs there, and open the gossip port for UDP on both hosts."},
+    [NOTE_TCP_FALLBACK] = {.name = "tcp_fallback", .remedy =
+	"For a faster tunnel, let UDP pass."},
+    [NOTE_NOT_PROBED] = {.name = "not_probed", .remedy =
+	"Test a particular member with `wesher doctor NAME`."},
+    [NOTE_ROUTE_LOCAL] = {.name = "route_local", .remedy =
+	"If this is a different network with the same addresses, renumber or map one."},
+};
+
+_Static_assert(PROBLEM_CODES <= 64, "a set of problems must fit 64 bits");
+#define P(code) (UINT64_C(1) << PROBLEM_##code)
+
+/* This host reaches no member. */
+#define NO_CONTACT (P(NO_NETWORK) | P(JOIN_UNRESOLVED) | P(JOIN_NO_ANSWER) | P(JOIN_REFUSED))
+/* The mesh refuses this host. */
+#define HOST_REFUSED (P(NAME_CONFLICT) | P(INVITATION_ENDED) | P(WRONG_NAME) | P(NOT_ADMITTED) | \
+	P(CLOCK_SKEW) | P(GAVE_UP))
+/* This host can have no tunnel at all. */
+#define CUT_OFF (NO_CONTACT | HOST_REFUSED | P(WRONG_KEY) | P(JOIN_FAILED) | P(STOPPED))
+/* The settings rule out a tunnel with one member. */
+#define SETTING_FAULTS (P(OVERLAY_MISMATCH) | P(PSK_MISMATCH) | P(ROUTE_CONFLICT) | \
+	P(MEMBER_REFUSED) | P(OVERLAP))
+/* The search for a path knows why it has failed. */
+#define NO_PATH (P(NO_RELAY) | P(RELAY_SILENT) | P(RELAY_REFUSED) | P(NO_UDP) | \
+	P(NO_FAMILY) | P(NO_HELPER) | P(OLDER_RELEASE))
+#define TUNNEL_DOWN (SETTING_FAULTS | NO_PATH | P(FILTERED) | P(HOST_FIREWALL))
+/* Nothing passes a subnet router or an exit node. */
+#define NOT_ROUTED (P(NO_ROUTER) | P(FORWARDING_OFF) | P(FORWARD_FIREWALL) | P(RULES_BLOCK))
+
+/* The problems that hide a code: with any subject, and only with the same subject. */
+static const struct {
+	uint64_t any, same;
+} hidden_by[PROBLEM_KINDS] = {
+    [PROBLEM_JOIN_UNRESOLVED] =	{HOST_REFUSED | P(NO_NETWORK), 0},
+    [PROBLEM_JOIN_NO_ANSWER] =	{HOST_REFUSED | P(NO_NETWORK), 0},
+    [PROBLEM_JOIN_FAILED] =	{HOST_REFUSED | P(NO_NETWORK), 0},
+    [PROBLEM_JOIN_REFUSED] =	{HOST_REFUSED, 0},
+    [PROBLEM_WRONG_KEY] =	{HOST_REFUSED, 0},
+    [PROBLEM_RENAMED] =		{HOST_REFUSED, 0},
+    [PROBLEM_NOT_ADMITTED] =	{HOST_REFUSED & ~P(NOT_ADMITTED), 0},
+    [PROBLEM_RULES_MISSING] =	{CUT_OFF, 0},
+
+    [PROBLEM_MEMBER_REFUSED] =	{CUT_OFF | P(FILTER_FAILED),
+				    P(OVERLAY_MISMATCH) | P(PSK_MISMATCH) | P(OVERLAP)},
+    [PROBLEM_PSK_MISMATCH] =	{CUT_OFF, P(OVERLAY_MISMATCH)},
+    [PROBLEM_ROUTE_CONFLICT] =	{CUT_OFF, P(OVERLAY_MISMATCH) | P(MEMBER_REFUSED) | P(OVERLAP)},
+    [PROBLEM_NAME_LOOKUP] =	{CUT_OFF, SETTING_FAULTS & ~P(ROUTE_CONFLICT)},
+    [PROBLEM_NO_RELAY] =	{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_RELAY_SILENT] =	{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_RELAY_REFUSED] =	{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_NO_UDP] =		{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_NO_FAMILY] =	{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_NO_HELPER] =	{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_OLDER_RELEASE] =	{CUT_OFF, SETTING_FAULTS},
+    [PROBLEM_FILTERED] =	{CUT_OFF | P(FILTER_FAILED) | P(CONNTRACK_FULL),
+				    SETTING_FAULTS | NO_PATH},
+    /* Packets that take a different route look as if this host's firewall dropped them. */
+    [PROBLEM_HOST_FIREWALL] =	{CUT_OFF | P(FILTER_FAILED) | P(ROUTE_CONFLICT) |
+				    P(CONNTRACK_FULL) | P(OVERLAP), SETTING_FAULTS},
+    [PROBLEM_MTU] =		{CUT_OFF, TUNNEL_DOWN},
+    [PROBLEM_UNKNOWN] =		{CUT_OFF | P(FILTER_FAILED) | P(CONNTRACK_FULL), TUNNEL_DOWN},
+
+    [PROBLEM_FORWARD_FIREWALL] = {0, P(FORWARDING_OFF)},
+    /* Its subject is a prefix, so the router's own problem has a different subject. */
+    [PROBLEM_NO_ROUTER] =	{CUT_OFF | P(FILTER_FAILED) | P(FORWARDING_OFF) |
+				    P(FORWARD_FIREWALL) | P(OVERLAY_MISMATCH), 0},
+    [PROBLEM_DNS_NOT_OFFERED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN},
+    [PROBLEM_DNS_BLOCKED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN},
+    [PROBLEM_DNS_NO_ANSWER] =	{CUT_OFF | NOT_ROUTED | P(DNS_LOOP) | P(DNS_STOPPED), 0},
+    [PROBLEM_DEVICE_SILENT] =	{0, P(GATEWAY_OFF)},
+
+    [NOTE_UNADMITTED] =		{NO_CONTACT | (HOST_REFUSED & ~P(NAME_CONFLICT) & ~P(WRONG_NAME)), 0},
+    [NOTE_NAME_CLAIMED] =	{0, P(NAME_CONFLICT) | P(GAVE_UP)},
+    [NOTE_DEFAULT_DENY] =	{P(RULES_MISSING) | P(FILTER_FAILED), 0},
+    [NOTE_NO_TUNNEL] =		{CUT_OFF | P(FILTER_FAILED), TUNNEL_DOWN | P(UNKNOWN)},
+    [NOTE_MISSED_ANSWERS] =	{CUT_OFF, 0},
+    [NOTE_RELAYED] =		{0, TUNNEL_DOWN},
+    [NOTE_TCP_FALLBACK] =	{0, TUNNEL_DOWN},
+};
+/* clang-format on */
+
+enum problem_code
+problem_code_named(const char *name)
+{
+	enum problem_code code = 0;
+
+	while (
+	    code < PROBLEM_KINDS && strcmp(problem_kinds[code].name, name) != 0)
+		code++;
+	return code;
+}
+
+bool
+problem_is_refusal(enum problem_code code)
+{
+	return code < PROBLEM_CODES && (HOST_REFUSED >> code & 1) != 0;
+}
+
+bool
+problem_hides(
+    enum problem_code cause, enum problem_code effect, bool is_same_subject)
+{
+	const uint64_t causes = hidden_by[effect].any |
+				(is_same_subject ? hidden_by[effect].same : 0);
+
+	return cause < PROBLEM_CODES && (causes >> cause & 1) != 0;
+}

@@ -1,0 +1,99 @@
+#ifndef WESHER_SHARED_RULES_RULES_H
+#define WESHER_SHARED_RULES_RULES_H
+
+/* What a document of access rules lets pass: wesher-rules(7). */
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+
+/* verdict.c */
+
+/* The source or the destination of a packet, or its subnet router. */
+struct party {
+	const char *name; /* NULL: not known */
+	bool has_key;
+	uint8_t key[WG_KEY_LEN];
+	struct ipaddr addr; /* set only for a host outside the mesh */
+	bool is_advertised; /* by the filtering host */
+	/* What the filtering host doubts: wesher-priv(8), Access rules. */
+	bool is_unadmitted, name_is_taken, key_is_unproven;
+};
+
+/* A hypothetical packet to test against the rules. */
+struct query {
+	struct party from, to;
+	/* The subnet router for to.addr. If its name is NULL, any router matches. */
+	struct party router;
+	uint8_t proto; /* IPPROTO_ICMP stands for a ping in both families */
+	uint16_t port;
+};
+
+/* The first line of the text that lets the packet pass; 0: there is none. */
+unsigned rules_verdict(const struct rules *r, const struct query *q);
+
+/* A class of packets, with any protocol and port. NULL in both fields of an end, or as the
+ * router, stands for anybody. A default route stands for what an exit node carries. */
+struct reach {
+	const struct party *from, *router;
+	const struct ipnet *from_net, *to_net;
+};
+/* Does any line let one of these packets pass? */
+bool rules_reach(const struct rules *r, const struct reach *reach);
+
+/* The source text within a document, which is not NUL-terminated. */
+const char *rules_text(const struct rules *r, size_t *len);
+/* The length of the line at the start of a text, and where the next one begins. */
+size_t rules_line(const char *text, size_t len, size_t *next);
+
+/* Call fn for each exact name that may send or route by these rules. */
+void rules_each_entitled_name(
+    const struct rules *r, void (*fn)(void *arg, const char *name), void *arg);
+
+/* host_model.c */
+
+struct host_model {
+	struct party self;
+	uint16_t cluster_port; /* 0: not known */
+	const struct route_options *roles; /* NULL: it may route anything */
+	/* Its addresses outside of the mesh as the members see them, with netmasks. */
+	const struct ipnet *addrs;
+	size_t naddrs;
+	const struct rules *signed_rules, *local_rules; /* or NULL */
+	bool denies; /* It is default deny. */
+};
+
+/* The first packet of a connection, as one host sees it. */
+struct first_packet {
+	struct query query;
+	/* A container is masqueraded by its host, and a LAN is not. */
+	enum { FROM_TUNNEL, FROM_HOST, FROM_CONTAINER, FROM_LAN } ingress;
+	/* TO_HOST is the overlay address. TO_TUNNEL is all that a different member routes. */
+	enum { TO_HOST, TO_OWN_DEVICE, TO_TUNNEL, TO_ADDRESS } recipient;
+	bool is_trusted; /* --trust-iface names the incoming interface. */
+	bool is_from_own_device;
+};
+
+/* Is a that overlay address, or the IPv6 address that an IPv4 mesh derives from it? */
+bool is_addr_of(const struct ipaddr *a, struct ipaddr overlay);
+/* Is the address one that an exit node gets from its clients? */
+bool is_internet_addr(const struct ipaddr *a);
+/* Does a host with these roles answer queries at dns_service_addr()? */
+bool host_serves_dns(const struct route_options *r);
+/* Is the packet such a query? */
+bool query_is_for_dns_service(const struct query *q);
+
+struct verdict {
+	bool passes;
+	const char *why; /* NULL if a line lets it pass */
+	/* That line, or one that would if a name or key were proven; otherwise 0. */
+	unsigned line;
+	const struct rules *rules;
+};
+
+struct verdict
+packet_verdict(const struct host_model *h, const struct first_packet *p);
+/* The verdict of a receiving host of which only its rules are known. r may be NULL. */
+struct verdict rules_test(const struct rules *r, const struct query *q);
+
+#endif

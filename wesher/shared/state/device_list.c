@@ -1,0 +1,97 @@
+/* The saved devices of a gateway. Their private keys are never here. */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "wesher/shared/state/state_int.h"
+
+void
+device_list_free(struct device_list *l)
+{
+	free(l->v);
+	*l = (struct device_list){0};
+}
+
+bool
+device_list_add(struct device_list *l, const struct offered_device *d)
+{
+	struct saved_device *v;
+
+	if (l->n == GATEWAY_DEVICES_MAX ||
+	    (v = state_check_alloc(reallocarray(l->v, l->n + 1, sizeof(*v)))) ==
+		NULL)
+		return false;
+	l->v = v;
+	v[l->n++] = (struct saved_device){.id = *d};
+	l->unsaved = true;
+	return true;
+}
+
+bool
+device_list_remove(struct device_list *l, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < l->n && strcasecmp(l->v[i].id.name, name) != 0; i++)
+		continue;
+	if (i == l->n)
+		return false;
+	memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof(*l->v));
+	l->uses_nat_port &= l->n > 0;
+	l->unsaved = true;
+	return true;
+}
+
+struct saved_device *
+device_list_find(const struct device_list *l, const uint8_t key[WG_KEY_LEN])
+{
+	size_t i;
+
+	for (i = 0; i < l->n; i++)
+		if (memcmp(l->v[i].id.key, key, WG_KEY_LEN) == 0)
+			return &l->v[i];
+	return NULL;
+}
+
+void
+device_list_from_json(const json_t *list, struct device_list *l)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(list); i++) {
+		const json_t *j = json_array_get(list, i);
+		const json_t *name = json_object_get(j, "Name");
+		struct offered_device d = {
+		    .attempt = (uint8_t)json_integer_value(
+			json_object_get(j, "Attempt"))};
+
+		if (!json_is_string(name) ||
+		    !device_name_is_valid(
+			json_string_value(name), json_string_length(name)) ||
+		    !state_get_bytes(j, "PubKey", d.key, WG_KEY_LEN))
+			continue;
+		strlcpy(d.name, json_string_value(name), sizeof(d.name));
+		if (device_list_add(l, &d))
+			state_get_ipport(json_object_get(j, "Endpoint"),
+			    &l->v[l->n - 1].endpoint);
+		l->uses_nat_port = !json_is_true(
+		    json_object_get(j, "FixedPort"));
+	}
+	l->unsaved = false;
+}
+
+json_t *
+device_list_to_json(const struct device_list *l)
+{
+	json_t *list = l->n == 0 ? NULL : json_array();
+	size_t i;
+
+	for (i = 0; i < l->n; i++)
+		(void)json_array_append_new(list,
+		    json_pack("{s:s, s:i, s:o, s:b, s:o*}", "Name",
+			l->v[i].id.name, "Attempt", l->v[i].id.attempt,
+			"PubKey", state_put_bytes(l->v[i].id.key, WG_KEY_LEN),
+			"FixedPort", !l->uses_nat_port, "Endpoint",
+			state_put_ipport(&l->v[i].endpoint)));
+	return list;
+}

@@ -1,0 +1,115 @@
+/*
+ * The mesh's id and records in the state file. Older releases ignore this object. A
+ * record that cannot be parsed is skipped, since the members will send it again.
+ */
+#include <string.h>
+
+#include <sodium.h>
+
+#include "wesher/shared/state/state_int.h"
+
+/* Hash the name of the purpose with BLAKE2b, keyed with `from`. */
+static void
+derive(void *out, size_t len, const uint8_t *from, size_t fromlen,
+    const char *purpose)
+{
+	(void)crypto_generichash(
+	    out, len, (const uint8_t *)purpose, strlen(purpose), from, fromlen);
+}
+
+void
+membership_free(struct membership *m)
+{
+	record_set_free(&m->records);
+	record_set_free(&m->foreign_records);
+	sodium_memzero(m, sizeof(*m));
+}
+
+void
+membership_derive(struct membership *m, const uint8_t key[CLUSTER_KEY_LEN])
+{
+	derive(
+	    m->pass, MESH_PASS_LEN, key, CLUSTER_KEY_LEN, "wesher mesh pass");
+	derive(m->id, MESH_ID_LEN, m->pass, MESH_PASS_LEN, "wesher mesh id");
+}
+
+bool
+membership_secret_matches(
+    const uint8_t pass[MESH_PASS_LEN], const uint8_t id[MESH_ID_LEN])
+{
+	uint8_t hash[MESH_ID_LEN];
+
+	derive(hash, MESH_ID_LEN, pass, MESH_PASS_LEN, "wesher mesh id");
+	return memcmp(hash, id, MESH_ID_LEN) == 0;
+}
+
+bool
+membership_enrolment_key(
+    const struct membership *m, uint8_t key[CLUSTER_KEY_LEN])
+{
+	derive(key, CLUSTER_KEY_LEN, m->id, MESH_ID_LEN, "wesher door key");
+	return !check_is_zero(m->id, MESH_ID_LEN);
+}
+
+static void
+get_records(const json_t *list, struct record_set *s)
+{
+	struct record r;
+	size_t i;
+
+	for (i = 0; i < json_array_size(list); i++)
+		if (record_parse(
+			json_string_value(json_array_get(list, i)), &r) &&
+		    r.sig.kind != RECORD_NONE && r.sig.kind <= RECORD_UPGRADE &&
+		    record_set_put(s, &r) == -1)
+			state_alloc_failed |= record_set_has_room(s, &r);
+}
+
+void
+membership_from_json(const json_t *j, struct membership *m)
+{
+	if (!state_get_bytes(j, "Id", m->id, MESH_ID_LEN))
+		return;
+	m->has_id = json_is_true(json_object_get(j, "Fixed"));
+	(void)state_get_bytes(j, "Pass", m->pass, MESH_PASS_LEN);
+	m->v1_ended = json_is_true(json_object_get(j, "OldFormatEnded"));
+	m->needs_key = json_is_true(json_object_get(j, "NeedsKey"));
+	if (!record_parse(
+		json_string_value(json_object_get(j, "Own")), &m->own))
+		memset(&m->own, 0, sizeof(m->own));
+	get_records(json_object_get(j, "Records"), &m->records);
+	get_records(json_object_get(j, "Aside"), &m->foreign_records);
+}
+
+static json_t *
+put_record(const struct record *r)
+{
+	char text[RECORD_BASE64];
+
+	return r->sig.kind == RECORD_NONE ? NULL
+					  : json_string(record_str(r, text));
+}
+
+static json_t *
+put_records(const struct record_set *s)
+{
+	json_t *list = s->n == 0 ? NULL : json_array();
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		(void)json_array_append_new(list, put_record(s->v[i]));
+	return list;
+}
+
+json_t *
+membership_to_json(const struct membership *m)
+{
+	if (check_is_zero(m->id, MESH_ID_LEN))
+		return NULL;
+	return json_pack("{s:o, s:b, s:o, s:b, s:b, s:o*, s:o*, s:o*}", "Id",
+	    state_put_bytes(m->id, MESH_ID_LEN), "Fixed", m->has_id, "Pass",
+	    state_put_bytes(m->pass, MESH_PASS_LEN), "OldFormatEnded",
+	    m->v1_ended, "NeedsKey", m->needs_key, "Own", put_record(&m->own),
+	    "Records", put_records(&m->records), "Aside",
+	    put_records(&m->foreign_records));
+}

@@ -1,0 +1,73 @@
+#ifndef WESHER_SUBPROCESSES_DNS_DNS_H
+#define WESHER_SUBPROCESSES_DNS_DNS_H
+
+/*
+ * The DNS forwarder of exit nodes, their users and gateways: man/dns.md. It runs in a
+ * sandboxed process without keys, which a monitor process restarts. The gossip process
+ * shares two areas of memory with it, and never sees a DNS message.
+ */
+#include <net/if.h>
+
+#include <stdatomic.h>
+
+#include "common/values/values.h"
+#include "wesher/shared/formats/formats.h"
+
+struct dns_config {
+	int udp, tcp; /* the listening sockets */
+	uint16_t port; /* set by dns_fork() */
+	char interface[IFNAMSIZ];
+	uint8_t addrlen; /* of the overlay network */
+	bool uses_exit_node;
+	struct ipaddr nameserver; /* --dns; len 0: none */
+};
+
+enum dns_exit { DNS_NO_EXIT, DNS_EXIT_WITHOUT_SERVICE, DNS_EXIT_WITH_SERVICE };
+
+enum dns_fault {
+	DNS_NOT_RUNNING = 0x01,
+	DNS_SERVICE_SILENT =
+	    0x02, /* the exit node's forwarder does not answer */
+	DNS_UPSTREAM_SILENT = 0x04, /* no nameserver answers */
+	DNS_FIREWALLED = 0x08, /* a firewall here drops the members' queries */
+	DNS_LOOP = 0x10 /* the nameserver sends its own queries here */
+};
+
+#define DNS_HOSTS_MAX (1 + MAX_PEERS + PREFIXES_MAX)
+
+struct dns_host {
+	struct ipaddr addr;
+	char name[NAME_MAX_LEN + 1];
+};
+
+struct dns_hosts {
+	uint32_t n;
+	struct dns_host v[DNS_HOSTS_MAX];
+};
+
+/* Only the gossip process can write this memory. */
+struct dns_view {
+	atomic_uint exit_node; /* enum dns_exit */
+	atomic_uint generation; /* odd while the hosts are being changed */
+	atomic_uint tests_wanted;
+	struct dns_hosts hosts;
+};
+
+struct dns_shared {
+	struct dns_config conf;
+	struct dns_view *view;
+	atomic_uint *faults; /* written by the monitor and the forwarder */
+	atomic_uint *tests_done; /* follows view->tests_wanted */
+};
+
+/* monitor.c */
+
+_Noreturn void dns_monitor_main(const struct dns_shared *shared);
+
+/* table_signal.c */
+
+/* Returns false if a chain has dropped the signal. */
+bool
+dns_signal(const struct dns_config *c, uint8_t addrlen, enum dns_signal what);
+
+#endif

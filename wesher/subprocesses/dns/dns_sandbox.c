@@ -1,0 +1,90 @@
+/* The sandboxes of the DNS forwarder and of its monitor. */
+#include <sys/prctl.h>
+
+#include <errno.h>
+#include <fcntl.h>
+
+#include "common/sandbox/sandbox.h"
+#include "wesher/subprocesses/dns/dns_int.h"
+#include "wesher/shared/lib/lib.h"
+
+#define ALLOW	  0
+#define OTHER_FDS 16
+
+static struct filter *
+forwarder_filter(uint32_t arch, const void *unused)
+{
+	static const char *const calls[] = {"poll", "ppoll", "ppoll_time64",
+	    "accept", "accept4", "connect", "getsockname", "recvfrom",
+	    "recvmmsg", "recvmmsg_time64", "clock_gettime", "clock_gettime64",
+	    "close", "munmap", "restart_syscall", "exit_group", NULL};
+	static const char *const sends[] = {"sendto", "sendmmsg"};
+	struct filter *f = filter_new(arch, SCMP_ACT_KILL_PROCESS);
+	size_t i;
+
+	(void)unused;
+	if (f == NULL)
+		return NULL;
+	filter_allow(f, calls);
+	for (i = 0; i < 4; i++)
+		FILTER_IF(f, "socket", ALLOW,
+		    FILTER_EQ(0, i / 2 ? AF_INET6 : AF_INET),
+		    FILTER_EQ(
+			1, SOCK_NONBLOCK | (i % 2 ? SOCK_STREAM : SOCK_DGRAM)),
+		    FILTER_EQ(2, 0));
+	/* Landlock would not see a connection by TCP Fast Open. */
+	for (i = 0; i < sizeof(sends) / sizeof(sends[0]); i++)
+		FILTER_IF(
+		    f, sends[i], ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));
+	/* musl implements sendmmsg(3) with this call. */
+	FILTER_IF(f, "sendmsg", ALLOW, FILTER_MASKED(2, MSG_FASTOPEN, 0));
+	for (i = 0; i < 2; i++)
+		FILTER_IF(f, "setsockopt", ALLOW, FILTER_EQ(1, SOL_SOCKET),
+		    FILTER_EQ(2, i ? SO_BINDTODEVICE : SO_DONTROUTE));
+	return f;
+}
+
+int
+dns_confine_forwarder(void)
+{
+	return subprocess_confine(forwarder_filter,
+	    DNS_UDP_SLOTS + 2 * DNS_TCP_SLOTS + OTHER_FDS, DNS_PORT);
+}
+
+#ifndef SANDBOX_NO
+static struct filter *
+monitor_filter(uint32_t arch, const void *unused)
+{
+	static const char *const refused[] = {
+	    "execve", "execveat", "ptrace", "unshare", "bind", "listen", NULL};
+	struct filter *f = filter_new(arch, SCMP_ACT_ALLOW);
+
+	(void)unused;
+	if (f != NULL)
+		filter_refuse(f, refused, EPERM);
+	return f;
+}
+#endif
+
+/* The monitor takes no data from the network or from other processes. It may read any
+ * file of its user, because resolv.conf can become a link to anywhere. */
+int
+dns_confine_monitor(void)
+{
+	if (caps_no_ambient() == -1 || caps_set(0) == -1 || chdir("/") == -1)
+		return -1;
+#ifndef SANDBOX_NO
+	const struct landlock_dir root = {open("/", O_PATH), LANDLOCK_READ};
+	const struct landlock_rules rules = {
+	    .dirs = &root, .ndirs = 1, .any_port = true, .scope_signals = true};
+	struct filter_program *program;
+
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 ||
+	    landlock_enter(landlock_abi(), &rules) != 0 ||
+	    close(root.fd) == -1 ||
+	    filter_make(&program, monitor_filter, NULL) != 0 ||
+	    filter_load(program) != 0)
+		return -1;
+#endif
+	return 0;
+}

@@ -1,0 +1,463 @@
+/*
+ * The forwarder process. It passes each query on unchanged, by the transport on which it
+ * came and from a new source port. It allocates memory only at its start,
+ * and every wait has a limit.
+ */
+#include <sys/param.h>
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "wesher/subprocesses/dns/dns_int.h"
+#include "wesher/subprocesses/relay/relay.h"
+
+#define SLOT_COUNT (DNS_UDP_SLOTS + DNS_TCP_SLOTS)
+#define LENGTH_LEN 2 /* On TCP, each message follows its length. */
+
+#define SERVER_TIMEOUT	    (2 * US_PER_S)
+#define LAST_SERVER_TIMEOUT (5 * US_PER_S)
+#define RECHECK_TIMEOUT	    (500 * US_PER_MS)
+#define CLIENT_TIMEOUT	    (10 * US_PER_S)
+
+/* A UDP query, or a TCP connection with its current query. Only take_slot() initializes
+ * a slot, so that those which were never needed take no memory. */
+struct slot {
+	enum step {
+		UNUSED,
+		READ_QUERY,
+		SEND_QUERY,
+		READ_REPLY,
+		SEND_REPLY
+	} step;
+	int client, server; /* sockets, or -1; only TCP has the first */
+	struct ipaddr from;
+	int64_t started, deadline;
+	size_t done; /* bytes of this step that TCP has moved */
+	struct exchange *x;
+	uint8_t *stream; /* the buffer of a TCP connection; NULL for UDP */
+};
+
+/* The large part of a slot, whose pages stay untouched until it is used. */
+struct exchange {
+	struct udp_end end;
+	struct dns_question question;
+	struct dns_servers servers;
+	unsigned asked;
+	size_t query_len, held_len;
+	uint8_t query[DNS_QUERY_MAX];
+	uint8_t held
+	    [DNS_QUERY_MAX]; /* the reply, unless the next server has a better one */
+};
+
+static const struct dns_config *conf;
+static struct dns_upstream upstream;
+static struct dns_hosts *hosts;
+static struct slot slots[SLOT_COUNT];
+static struct exchange *exchanges;
+static uint8_t (*streams)[LENGTH_LEN + DNS_MESSAGE_MAX];
+static int64_t now;
+
+/* Copy the hosts if they have changed. This is the reader of a sequence lock. */
+static void
+refresh_hosts(struct dns_view *v)
+{
+	static unsigned copied;
+	unsigned generation;
+
+	while ((generation = v->generation) != copied && generation % 2 == 0) {
+		hosts->n = v->hosts.n;
+		memcpy(hosts->v, v->hosts.v, hosts->n * sizeof(hosts->v[0]));
+		atomic_thread_fence(memory_order_acquire);
+		if (v->generation == generation)
+			copied = generation;
+		else
+			hosts->n = 0;
+	}
+}
+
+static void
+close_socket(int *fd)
+{
+	if (*fd != -1)
+		close(*fd);
+	*fd = -1;
+}
+
+static void
+release(struct slot *s)
+{
+	close_socket(&s->server);
+	close_socket(&s->client);
+	s->step = UNUSED;
+}
+
+/* If no slot is free, the oldest gives way. A client that has half of the slots only
+ * displaces its own queries. */
+static struct slot *
+take_slot(struct slot *v, size_t n, const struct ipaddr *from)
+{
+	struct slot *s, *unused = NULL, *oldest = v, *own = NULL;
+	size_t nown = 0;
+
+	for (s = v; s < v + n; s++) {
+		if (s->step == UNUSED) {
+			unused = s;
+			continue;
+		}
+		if (s->started < oldest->started)
+			oldest = s;
+		if (ipaddr_eq(&s->from, from) &&
+		    (nown++ == 0 || s->started < own->started))
+			own = s;
+	}
+	s = unused != NULL		   ? unused
+	    : own != NULL && nown >= n / 2 ? own
+					   : oldest;
+	if (s->step != UNUSED)
+		release(s);
+	*s = (struct slot){.client = -1,
+	    .server = -1,
+	    .from = *from,
+	    .started = now,
+	    .x = &exchanges[s - slots]};
+	return s;
+}
+
+static void
+begin_step(struct slot *s, enum step step, int64_t timeout)
+{
+	s->step = step;
+	s->done = 0;
+	s->deadline = now + timeout;
+}
+
+static size_t
+frame_length(const struct slot *s)
+{
+	return (size_t)s->stream[0] << 8 | s->stream[1];
+}
+
+static void
+put_frame(struct slot *s, const uint8_t *b, size_t len)
+{
+	memmove(s->stream + LENGTH_LEN, b, len);
+	s->stream[0] = (uint8_t)(len >> 8);
+	s->stream[1] = (uint8_t)len;
+}
+
+static void
+reply(struct slot *s, const uint8_t *b, size_t len)
+{
+	close_socket(&s->server);
+	if (s->stream != NULL) {
+		put_frame(s, b, len);
+		begin_step(s, SEND_REPLY, CLIENT_TIMEOUT);
+	} else {
+		batch_send(conf->udp,
+		    &(struct gso_buffer){&s->x->end, b, len, len}, 1);
+		release(s);
+	}
+}
+
+static bool
+ask_server(struct slot *s, const struct dns_server *to, int64_t timeout)
+{
+	close_socket(&s->server);
+	s->server = dns_upstream_connect(
+	    conf, to, s->stream != NULL ? SOCK_STREAM : SOCK_DGRAM);
+	if (s->server == -1)
+		return false;
+	begin_step(s, s->stream != NULL ? SEND_QUERY : READ_REPLY, timeout);
+	if (s->stream == NULL)
+		return send(s->server, s->x->query, s->x->query_len, 0) != -1;
+	put_frame(s, s->x->query, s->x->query_len);
+	return true;
+}
+
+static void
+ask_next_server(struct slot *s)
+{
+	struct exchange *x = s->x;
+	const struct dns_server *to;
+
+	while (x->asked < x->servers.n) {
+		to = &x->servers.v[x->asked++];
+		/* A query must not return to the member that it came from. */
+		if (ipaddr_eq(&to->addr, &s->from) && !conf->uses_exit_node)
+			upstream.has_loop = true;
+		else if (ask_server(s, to,
+			     x->asked < x->servers.n ? SERVER_TIMEOUT
+						     : LAST_SERVER_TIMEOUT))
+			return;
+	}
+	if (x->held_len > 0) {
+		reply(s, x->held, x->held_len);
+		return;
+	}
+	dns_upstream_failed(&upstream);
+	reply(s, x->query,
+	    dns_empty_answer(x->query, &x->question, DNS_SERVFAIL));
+}
+
+static void
+on_query(struct slot *s, const uint8_t *b, size_t len)
+{
+	struct exchange *x = s->x;
+
+	if (!dns_parse_query(b, len, &x->question)) {
+		release(s);
+		return;
+	}
+	memcpy(x->query, b, x->query_len = len);
+	if ((len = dns_answer(x->query, &x->question, hosts)) > 0) {
+		reply(s, x->query, len);
+		return;
+	}
+	x->held_len = x->asked = 0;
+	dns_upstream_list(&upstream, now, &x->servers);
+	ask_next_server(s);
+}
+
+/* Returns false if the message does not answer the query. */
+static bool
+on_reply(struct slot *s, const uint8_t *b, size_t len)
+{
+	struct exchange *x = s->x;
+	const struct dns_server *by = &x->servers.v[x->asked - 1];
+	const int rcode = dns_reply_code(x->query, b, len);
+	const bool has_failed = rcode == DNS_SERVFAIL || rcode == DNS_REFUSED;
+	/* The host's own public nameserver may have names that the exit node's lacks. */
+	const bool rechecks = rcode == DNS_NXDOMAIN && dns_is_service(by) &&
+			      x->asked < x->servers.n &&
+			      dns_is_public_name(x->question.name);
+
+	if (rcode == -1)
+		return false;
+	if (!has_failed)
+		dns_upstream_answered(&upstream, by);
+	if ((!has_failed && !rechecks) || len > sizeof(x->held)) {
+		reply(s, b, len);
+		return true;
+	}
+	if (x->held_len == 0)
+		memcpy(x->held, b, x->held_len = len);
+	if (rechecks)
+		x->servers.n = ++x->asked;
+	if (!rechecks || !ask_server(s, by + 1, RECHECK_TIMEOUT))
+		ask_next_server(s);
+	return true;
+}
+
+static bool
+waits_for_server(const struct slot *s)
+{
+	return s->step == SEND_QUERY || s->step == READ_REPLY;
+}
+
+static bool
+is_sending(const struct slot *s)
+{
+	return s->step == SEND_QUERY || s->step == SEND_REPLY;
+}
+
+static void
+fail_step(struct slot *s)
+{
+	if (waits_for_server(s))
+		ask_next_server(s);
+	else
+		release(s);
+}
+
+static size_t
+bytes_left(const struct slot *s)
+{
+	return LENGTH_LEN - s->done +
+	       (is_sending(s) || s->done >= LENGTH_LEN ? frame_length(s) : 0);
+}
+
+static void
+on_frame_done(struct slot *s)
+{
+	if (s->step == READ_QUERY)
+		on_query(s, s->stream + LENGTH_LEN, frame_length(s));
+	else if (s->step == SEND_QUERY)
+		begin_step(s, READ_REPLY, s->deadline - now);
+	else if (s->step == SEND_REPLY)
+		begin_step(s, READ_QUERY, CLIENT_TIMEOUT);
+	else if (!on_reply(s, s->stream + LENGTH_LEN, frame_length(s)))
+		fail_step(s);
+}
+
+static void
+on_stream(struct slot *s, int fd)
+{
+	uint8_t *p = s->stream + s->done;
+	const ssize_t n = is_sending(s)
+			      ? send(fd, p, bytes_left(s), MSG_NOSIGNAL)
+			      : recv(fd, p, bytes_left(s), 0);
+
+	if (n > 0) {
+		s->done += (size_t)n;
+		if (bytes_left(s) == 0)
+			on_frame_done(s);
+	} else if (n == 0 || errno != EAGAIN)
+		fail_step(s);
+}
+
+static void
+on_server_datagram(struct slot *s)
+{
+	static uint8_t b[DNS_MESSAGE_MAX];
+	const ssize_t n = recv(s->server, b, sizeof(b), 0);
+
+	if (n >= 0)
+		(void)on_reply(s, b, (size_t)n);
+	else if (errno != EAGAIN)
+		fail_step(s);
+}
+
+static struct ipaddr
+address_of(const struct sockaddr_in6 *sa, socklen_t len)
+{
+	struct ipport at = {0};
+
+	(void)ipport_from_sockaddr((const struct sockaddr *)sa, len, &at);
+	return at.ip;
+}
+
+static struct ipaddr
+destination_of(const struct udp_end *e)
+{
+	const uint8_t *info = e->local + CMSG_LEN(0);
+	struct ipaddr a = {0};
+
+	if (e->name.sin6_family == AF_INET6)
+		(void)ipaddr_from_bytes(
+		    info + offsetof(struct in6_pktinfo, ipi6_addr), 16, &a);
+	else
+		(void)ipaddr_from_bytes(
+		    info + offsetof(struct in_pktinfo, ipi_addr), 4, &a);
+	return a;
+}
+
+/* The table keeps strangers out, but a firewall may flush it. So an answer goes only to
+ * this host itself, or into a tunnel. */
+static bool
+may_ask(const struct ipaddr *from, struct ipaddr to)
+{
+	return ipaddr_eq(from, &to) || dns_host_at(hosts, from) != NULL;
+}
+
+static void
+on_client_datagrams(void)
+{
+	struct gso_buffer in[BATCH_MAX];
+	const unsigned n = batch_receive(conf->udp, in);
+	const struct gso_buffer *d;
+	struct ipaddr from;
+	struct slot *s;
+
+	for (d = in; d < in + n; d++) {
+		from = address_of(&d->end->name, d->end->namelen);
+		if (d->len < DNS_HEADER_LEN ||
+		    !may_ask(&from, destination_of(d->end)))
+			continue;
+		s = take_slot(slots, DNS_UDP_SLOTS, &from);
+		s->x->end = *d->end;
+		on_query(s, d->data, d->len);
+	}
+}
+
+static void
+on_connection(void)
+{
+	struct sockaddr_in6 sa = {0};
+	socklen_t len = sizeof(sa);
+	const int fd = accept4(
+	    conf->tcp, (struct sockaddr *)&sa, &len, SOCK_NONBLOCK);
+	const struct ipaddr from = address_of(&sa, len);
+	struct slot *s;
+
+	if (fd == -1)
+		return;
+	if (getsockname(fd, (struct sockaddr *)&sa, &len) == -1 ||
+	    !may_ask(&from, address_of(&sa, len))) {
+		close(fd);
+		return;
+	}
+	s = take_slot(slots + DNS_UDP_SLOTS, DNS_TCP_SLOTS, &from);
+	s->client = fd;
+	s->stream = streams[s - slots - DNS_UDP_SLOTS];
+	begin_step(s, READ_QUERY, CLIENT_TIMEOUT);
+}
+
+static void
+wait_for_events(struct pollfd fds[SLOT_COUNT + 2])
+{
+	int64_t deadline = dns_upstream_tick(&upstream, now);
+	const struct slot *s;
+
+	for (s = slots; s < slots + SLOT_COUNT; s++) {
+		fds[s - slots] = (struct pollfd){
+		    .fd = waits_for_server(s) ? s->server : s->client,
+		    .events = is_sending(s) ? POLLOUT : POLLIN};
+		if (s->step == UNUSED)
+			fds[s - slots].fd = -1;
+		else
+			deadline = MIN(deadline, s->deadline);
+	}
+	fds[SLOT_COUNT] = (struct pollfd){.fd = conf->udp, .events = POLLIN};
+	fds[SLOT_COUNT + 1] = (struct pollfd){
+	    .fd = conf->tcp, .events = POLLIN};
+	if (poll(fds, SLOT_COUNT + 2,
+		deadline == NEVER
+		    ? -1
+		    : (int)(MAX(deadline - now, 0) / US_PER_MS) + 1) == -1 &&
+	    errno != EINTR)
+		_exit(1);
+	now = clock_now();
+}
+
+static void
+handle_events(const struct pollfd fds[SLOT_COUNT + 2])
+{
+	struct slot *s;
+
+	for (s = slots; s < slots + SLOT_COUNT; s++) {
+		if (fds[s - slots].revents != 0 && s->stream != NULL)
+			on_stream(s, fds[s - slots].fd);
+		else if (fds[s - slots].revents != 0)
+			on_server_datagram(s);
+		if (s->step != UNUSED && now >= s->deadline)
+			fail_step(s);
+	}
+	if (fds[SLOT_COUNT].revents != 0)
+		on_client_datagrams();
+	if (fds[SLOT_COUNT + 1].revents != 0)
+		on_connection();
+}
+
+_Noreturn void
+dns_forwarder_main(const struct dns_shared *shared)
+{
+	struct pollfd fds[SLOT_COUNT + 2];
+
+	streams = calloc(DNS_TCP_SLOTS, sizeof(*streams));
+	exchanges = calloc(SLOT_COUNT, sizeof(*exchanges));
+	hosts = calloc(1, sizeof(*hosts));
+	if (streams == NULL || exchanges == NULL || hosts == NULL)
+		_exit(1);
+	conf = &shared->conf;
+	upstream = (struct dns_upstream){
+	    .shared = shared, .probe = -1, .test = -1};
+	if (dns_confine_forwarder() == -1)
+		_exit(1);
+	for (now = clock_now();;) {
+		wait_for_events(fds);
+		refresh_hosts(shared->view);
+		handle_events(fds);
+	}
+}

@@ -1,0 +1,222 @@
+/* Parses DNS queries, and answers those about members and devices: RFC 1035, section 4. */
+#include <ctype.h>
+#include <stdio.h>
+
+#include "wesher/subprocesses/dns/dns_int.h"
+
+#define MESH_DOMAIN	    "internal"
+#define TTL_S		    10
+#define LABEL_MAX	    63
+#define WIRE_NAME_MAX	    255
+#define EDNS_UDP_MAX	    1232
+#define POINTER_TO_QUESTION (0xc000 | DNS_HEADER_LEN)
+
+enum { FLAGS_AT = 2, QDCOUNT_AT = 4, ANCOUNT_AT = 6, ARCOUNT_AT = 10 };
+enum {
+	QR = 0x8000,
+	OPCODE = 0x7800,
+	AA = 0x400,
+	RD = 0x100,
+	RA = 0x80,
+	RCODE = 0xf
+};
+enum { TYPE_A = 1, TYPE_PTR = 12, TYPE_AAAA = 28, TYPE_OPT = 41, CLASS_IN = 1 };
+#define OPT_LEN 11
+
+static uint16_t
+get16(const uint8_t *p)
+{
+	return (uint16_t)(p[0] << 8 | p[1]);
+}
+
+static uint8_t *
+put16(uint8_t *p, size_t value)
+{
+	p[0] = (uint8_t)(value >> 8);
+	p[1] = (uint8_t)value;
+	return p + 2;
+}
+
+bool
+dns_parse_query(const uint8_t *b, size_t len, struct dns_question *q)
+{
+	size_t at = DNS_HEADER_LEN, n = 0, label;
+
+	if (len <= DNS_HEADER_LEN || len > DNS_QUERY_MAX ||
+	    (get16(b + FLAGS_AT) & QR) || get16(b + QDCOUNT_AT) != 1)
+		return false;
+	while ((label = b[at++]) != 0) {
+		if (label > LABEL_MAX || at + label >= len ||
+		    at + label >= DNS_HEADER_LEN + WIRE_NAME_MAX)
+			return false;
+		if (n > 0)
+			q->name[n++] = '.';
+		/* A dot or a NUL within a label must not match a host's name. */
+		for (; label > 0; label--, at++)
+			q->name[n++] = (char)(b[at] == '.' || b[at] == 0
+						  ? '?'
+						  : tolower(b[at]));
+	}
+	q->name[n] = '\0';
+	if ((q->end = at + 4) > len)
+		return false;
+	q->type = get16(b + at);
+	q->class = get16(b + at + 2);
+	q->has_edns = len >= q->end + OPT_LEN && b[q->end] == 0 &&
+		      get16(b + q->end + 1) == TYPE_OPT;
+	return true;
+}
+
+/* Without an OPT record in the answer, systemd-resolved would stop using EDNS. */
+static size_t
+write_answer(uint8_t *b, const struct dns_question *q, unsigned flags,
+    const uint8_t *data, size_t len)
+{
+	uint8_t *p = b + q->end;
+
+	put16(b + FLAGS_AT,
+	    QR | RA | flags | (get16(b + FLAGS_AT) & (OPCODE | RD)));
+	memset(b + ANCOUNT_AT, 0, DNS_HEADER_LEN - ANCOUNT_AT);
+	if (len > 0) {
+		put16(b + ANCOUNT_AT, 1);
+		p = put16(p, POINTER_TO_QUESTION);
+		p = put16(put16(p, q->type), CLASS_IN);
+		p = put16(put16(p, 0), TTL_S);
+		p = mempcpy(put16(p, len), data, len);
+	}
+	if (q->has_edns) {
+		put16(b + ARCOUNT_AT, 1);
+		memset(p, 0, OPT_LEN);
+		put16(put16(p + 1, TYPE_OPT), EDNS_UDP_MAX);
+		p += OPT_LEN;
+	}
+	return (size_t)(p - b);
+}
+
+size_t
+dns_empty_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
+    enum dns_rcode rcode)
+{
+	return write_answer(b, q, rcode, NULL, 0);
+}
+
+/* The length of the name without the suffix; its whole length if it ends differently. */
+static size_t
+length_before(const char *name, const char *suffix)
+{
+	const size_t len = strlen(name), n = strlen(suffix);
+
+	return len > n && strcmp(name + len - n, suffix) == 0 ? len - n : len;
+}
+
+bool
+dns_is_public_name(const char *name)
+{
+	return strchr(name, '.') != NULL &&
+	       name[length_before(name, "." MESH_DOMAIN)] == '\0';
+}
+
+const struct dns_host *
+dns_host_at(const struct dns_hosts *hosts, const struct ipaddr *a)
+{
+	const struct dns_host *h;
+
+	for (h = hosts->v; h < hosts->v + hosts->n; h++)
+		if (ipaddr_eq(&h->addr, a))
+			return h;
+	return NULL;
+}
+
+/* If names differ only in letter case, the first host keeps its name. */
+static const struct dns_host *
+host_named(const struct dns_hosts *hosts, const char *name, size_t len)
+{
+	const struct dns_host *h;
+
+	for (h = hosts->v; len > 0 && h < hosts->v + hosts->n; h++)
+		if (strncasecmp(h->name, name, len) == 0 &&
+		    h->name[len] == '\0')
+			return h;
+	return NULL;
+}
+
+/* Parse a name below in-addr.arpa or ip6.arpa. */
+static bool
+parse_reverse_name(const char *name, struct ipaddr *a)
+{
+	static const char digits[] = "0123456789abcdef";
+	const size_t len = length_before(name, ".in-addr.arpa");
+	char text[NAME_MAX_LEN + 1];
+	const char *digit;
+	size_t i;
+
+	if (name[len] != '\0') {
+		strlcpy(text, name, len + 1);
+		if (ipaddr_parse(text, a) == -1 || a->len != 4)
+			return false;
+		*a = (struct ipaddr){4, {a->b[3], a->b[2], a->b[1], a->b[0]}};
+		return true;
+	}
+	*a = (struct ipaddr){.len = 16};
+	for (i = 0; i < 32; i++, name += 2) {
+		if ((digit = memchr(digits, name[0], 16)) == NULL ||
+		    name[1] != '.')
+			return false;
+		a->b[15 - i / 2] |= (uint8_t)((digit - digits) << i % 2 * 4);
+	}
+	return strcmp(name, "ip6.arpa") == 0;
+}
+
+static size_t
+answer_reverse(
+    uint8_t *b, const struct dns_question *q, const struct dns_host *h)
+{
+	char wire[WIRE_NAME_MAX];
+	size_t at, label;
+
+	if (h == NULL || h->name[0] == '\0' ||
+	    snprintf(wire, sizeof(wire), ".%s." MESH_DOMAIN, h->name) >=
+		(int)sizeof(wire))
+		return 0;
+	for (at = 0; wire[at] != '\0'; at += 1 + label) {
+		label = strcspn(wire + at + 1, ".");
+		wire[at] = (char)label;
+	}
+	return write_answer(b, q, AA, (const uint8_t *)wire, at + 1);
+}
+
+size_t
+dns_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
+    const struct dns_hosts *hosts)
+{
+	const size_t len = length_before(q->name, "." MESH_DOMAIN);
+	const struct dns_host *h = NULL;
+	struct ipaddr a;
+
+	if (q->class != CLASS_IN || (get16(b + FLAGS_AT) & OPCODE))
+		return 0;
+	if (q->type == TYPE_PTR && parse_reverse_name(q->name, &a))
+		return answer_reverse(b, q, dns_host_at(hosts, &a));
+	/* The users of an exit node ask this to test its forwarder. */
+	if (q->type == TYPE_A && strcmp(q->name, MESH_DOMAIN) == 0)
+		return dns_empty_answer(b, q, DNS_NOERROR);
+	/* A member named "dev" must not hide the other records of that top-level domain. */
+	if (q->type == TYPE_A || q->type == TYPE_AAAA)
+		h = host_named(hosts, q->name, strlen(q->name));
+	if (h == NULL && q->name[len] != '\0')
+		h = host_named(hosts, q->name, len);
+	if (h == NULL)
+		return 0;
+	return write_answer(b, q, AA, h->addr.b,
+	    q->type == (h->addr.len == 4 ? TYPE_A : TYPE_AAAA) ? h->addr.len
+							       : 0);
+}
+
+int
+dns_reply_code(const uint8_t *query, const uint8_t *reply, size_t len)
+{
+	if (len < DNS_HEADER_LEN || get16(query) != get16(reply) ||
+	    !(get16(reply + FLAGS_AT) & QR))
+		return -1;
+	return get16(reply + FLAGS_AT) & RCODE;
+}

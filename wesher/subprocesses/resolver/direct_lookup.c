@@ -1,0 +1,190 @@
+/*
+ * Asks the nameservers behind a local stub resolver for a name of --join. The kill switch of
+ * an exit node blocks the stub while the tunnel is down, but lets this user pass. The C
+ * library has no portable way to choose a nameserver.
+ *
+ * A forged answer can do no more than prevent the join, which the cluster key protects.
+ */
+#include <sys/socket.h>
+
+#include <arpa/nameser.h>
+
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/sys/sys.h"
+#include "wesher/subprocesses/resolver/resolver_int.h"
+
+#define SERVERS_MAX	 8
+#define QUERY_ROUNDS_MAX 3
+#define ROUND_TIMEOUT	 (2 * US_PER_S)
+#define FLAG_RESPONSE	 0x80
+#define FLAG_RECURSION	 0x01
+#define RCODE_MASK	 0x0f
+
+struct servers {
+	nfds_t n;
+	struct pollfd v[SERVERS_MAX];
+};
+
+bool
+direct_query_make(struct direct_query *q, const char *name, uint8_t addrlen)
+{
+	size_t n;
+
+	*q = (struct direct_query){.addrlen = addrlen,
+	    .len = NS_HFIXEDSZ,
+	    .b = {[2] = FLAG_RECURSION, [5] = 1}};
+	for (; *name != '\0'; name += n + (name[n] == '.')) {
+		n = strcspn(name, ".");
+		if (n == 0 || n > NS_MAXLABEL ||
+		    q->len + 1 + n >= NS_HFIXEDSZ + NS_MAXCDNAME)
+			return false;
+		q->b[q->len] = (uint8_t)n;
+		memcpy(q->b + q->len + 1, name, n);
+		q->len += 1 + n;
+	}
+	q->b[q->len + 2] = addrlen == 4 ? ns_t_a : ns_t_aaaa;
+	q->b[q->len + 4] = ns_c_in;
+	q->len += 1 + NS_QFIXEDSZ;
+	return true;
+}
+
+/* The result may lie beyond len. */
+static size_t
+skip_name(const uint8_t *b, size_t len, size_t at)
+{
+	while (at < len && b[at] != 0 && b[at] <= NS_MAXLABEL)
+		at += 1U + b[at];
+	return at + (at < len && b[at] != 0 ? 2 : 1);
+}
+
+/* The nameserver has followed any CNAME, so the owners of the records do not matter. */
+bool
+direct_reply_parse(const struct direct_query *q, const uint8_t *b, size_t len,
+    struct resolver_answer *a)
+{
+	const uint8_t *type_and_class = q->b + q->len - NS_QFIXEDSZ, *record;
+	size_t at = q->len, size;
+	unsigned left;
+	struct ipaddr ip;
+
+	if (len < q->len || memcmp(b, q->b, 2) != 0 ||
+	    !(b[2] & FLAG_RESPONSE) || (b[3] & RCODE_MASK) != ns_r_noerror ||
+	    memcmp(b + NS_HFIXEDSZ, q->b + NS_HFIXEDSZ, q->len - NS_HFIXEDSZ) !=
+		0)
+		return false;
+	for (left = b[6] * 256U + b[7]; left > 0 && a->n < RESOLVER_ADDRS_MAX;
+	     left--, at += size) {
+		if ((at = skip_name(b, len, at) + NS_RRFIXEDSZ) > len ||
+		    (size = b[at - 2] * 256U + b[at - 1]) > len - at)
+			break;
+		record = b + at - NS_RRFIXEDSZ;
+		if (memcmp(record, type_and_class, NS_QFIXEDSZ) == 0 &&
+		    size == q->addrlen &&
+		    ipaddr_from_bytes(b + at, size, &ip) == 0 &&
+		    !ipaddr_in(&ip, a->addrs, a->n))
+			a->addrs[a->n++] = ip;
+	}
+	return true;
+}
+
+/* getaddrinfo(3) also parses the zone of a link-local address. */
+static void
+add_server(struct servers *s, const char *text)
+{
+	const struct addrinfo hints = {
+	    .ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+	struct addrinfo *ai;
+	struct ipport at;
+	int fd;
+
+	if (s->n == SERVERS_MAX || getaddrinfo(text, "53", &hints, &ai) != 0)
+		return;
+	if (ipport_from_sockaddr(ai->ai_addr, ai->ai_addrlen, &at) == 0 &&
+	    !ipaddr_is_loopback(&at.ip) &&
+	    (fd = socket(ai->ai_family, SOCK_DGRAM | SOCK_NONBLOCK, 0)) != -1) {
+		if (connect(fd, ai->ai_addr, ai->ai_addrlen) == 0)
+			s->v[s->n++] = (struct pollfd){
+			    .fd = fd, .events = POLLIN};
+		else
+			close(fd);
+	}
+	freeaddrinfo(ai);
+}
+
+static void
+add_listed_servers(struct servers *s)
+{
+	static const char *const files[] = {"/run/systemd/resolve/resolv.conf",
+	    "/run/NetworkManager/no-stub-resolv.conf",
+	    "/run/dnsmasq/resolv.conf", "/etc/resolv.conf", NULL};
+	const char *const *file;
+	char line[256], word[64];
+	FILE *in;
+
+	for (file = files; *file != NULL; file++) {
+		if ((in = fopen(*file, "re")) == NULL)
+			continue;
+		while (fgets(line, sizeof(line), in) != NULL)
+			if (sscanf(line, "nameserver %63[^ \t\r\n#;]", word) ==
+			    1)
+				add_server(s, word);
+		(void)fclose(in);
+	}
+}
+
+/* Ask all servers at once, because some may be reachable only through the tunnel. */
+static void
+ask_all(struct servers *s, const struct direct_query q[2],
+    struct resolver_answer *a)
+{
+	const int64_t end = clock_now() + ROUND_TIMEOUT;
+	bool has_v4 = false, has_v6 = false;
+	uint8_t reply[NS_PACKETSZ];
+	int64_t left;
+	ssize_t n;
+	nfds_t i;
+
+	for (i = 0; i < 2 * s->n; i++)
+		(void)send(s->v[i / 2].fd, q[i % 2].b, q[i % 2].len, 0);
+	while (!(has_v4 && has_v6 && a->n > 0) &&
+	       (left = end - clock_now()) > 0 &&
+	       poll(s->v, s->n, (int)(left / US_PER_MS)) > 0)
+		for (i = 0; i < s->n; i++)
+			if ((n = recv(s->v[i].fd, reply, sizeof(reply), 0)) >
+			    0) {
+				has_v4 |= direct_reply_parse(
+				    &q[0], reply, (size_t)n, a);
+				has_v6 |= direct_reply_parse(
+				    &q[1], reply, (size_t)n, a);
+			}
+}
+
+void
+direct_lookup(const char *name, const struct ipaddr *nameserver,
+    struct resolver_answer *a)
+{
+	char text[IPADDR_STRLEN];
+	struct direct_query q[2];
+	struct servers s = {0};
+	unsigned i;
+
+	if (!direct_query_make(&q[0], name, 4) ||
+	    !direct_query_make(&q[1], name, 16))
+		return;
+	randombytes_buf(q[0].b, 2);
+	randombytes_buf(q[1].b, 2);
+	if (nameserver->len != 0)
+		add_server(&s, ipaddr_str(nameserver, text));
+	add_listed_servers(&s);
+	for (i = 0; i < QUERY_ROUNDS_MAX && s.n > 0 && a->n == 0; i++)
+		ask_all(&s, q, a);
+	while (s.n > 0)
+		close(s.v[--s.n].fd);
+}

@@ -1,0 +1,28 @@
+#ifndef WESHER_SUBPROCESSES_RESOLVER_RESOLVER_H
+#define WESHER_SUBPROCESSES_RESOLVER_RESOLVER_H
+
+/* The resolver process looks up the names of --join for the gossip process. */
+#include "wesher/shared/lib/lib.h"
+
+/* resolver_process.c */
+
+/* The records between the gossip process and the resolver. */
+struct resolver_question {
+	unsigned target;
+	char name[256];
+	bool has_kill_switch;
+	struct ipaddr nameserver; /* --dns; len 0: none */
+};
+
+struct resolver_answer {
+	unsigned target;
+	unsigned n;
+	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
+	char why[80]; /* the reason, if n is 0 */
+};
+
+/* Run the resolver process. Its first record is an int: 0 once it is in its sandbox, or
+ * -errno. */
+_Noreturn void resolver_main(void);
+
+#endif
