@@ -13,6 +13,8 @@ check "a lower layer may not include a higher one" \
 check "nor swim/ net/" broken wesher/gossip/swim/swim.c '"wesher/gossip/net/net.h"'
 check "nor relay/ what handles keys" \
     broken wesher/subprocesses/relay/relay_process.c '"wesher/gossip/proto/proto.h"'
+check "nor the command the gossip process" \
+    broken wesher/command/cli/key.c '"wesher/gossip/proto/proto.h"'
 check "nor wesher-priv the policy" broken priv/main.c '"wesher/policy/policy.h"'
 check "nor common/ one of the programs" broken common/log.c '"wesher/policy/policy.h"'
 check "nor priv/kernel/ the boundary" \
@@ -23,7 +25,7 @@ check "nor swim/ libevent" broken wesher/gossip/swim/swim.c '<event2/event.h>'
 check "nor a subject a later one" \
     broken wesher/gossip/addr/underlay.c '"wesher/gossip/nat/nat.h"'
 check "nor the gossip process the inside of the mesh" \
-    broken wesher/gossip/gossip.c '"wesher/gossip/mesh/mesh_int.h"'
+    broken wesher/gossip/main.c '"wesher/gossip/mesh/mesh_int.h"'
 
 has_files() { # NAME...: is a folder with these files accepted?
 	rm -rf "$OUT/tree"

@@ -68,9 +68,5 @@ release_build() { # [COMMIT]
 # WESHER=$INSTALLED every word of lib.sh then uses the host's own release.
 release_install() { # NAME WESHER
 	install -d -m 755 "$DIR/$1/lib/sbin"
-	install -m 755 -o 0 -g 0 "$2" "$DIR/$1/lib/sbin/wesher"
-	install -m 755 -o 0 -g 0 "$2-priv" "$DIR/$1/lib/sbin/wesher-priv"
-	rm -f "$DIR/$1/lib/sbin/wesher-hosts"
-	[ ! -e "$2-hosts" ] ||
-	    install -m 755 -o 0 -g 0 "$2-hosts" "$DIR/$1/lib/sbin/wesher-hosts"
+	install_programs "$2" "$DIR/$1/lib/sbin"
 }

@@ -614,7 +614,7 @@ main(int argc, char *argv[])
 		return proof(argv + 2);
 	if (argc == 4 && strcmp(argv[1], "--holds") == 0)
 		return holds(argv + 2);
-	if (argc > 1 && strcmp(argv[1], "--gossip") == 0)
+	if (argc > 0 && strcmp(argv[0], GOSSIP_PROGRAM) == 0)
 		child();
 	errx(2, "see the comment of this file");
 }

@@ -25,9 +25,9 @@ main(int argc, char **argv)
 	if (argc < 4 || sodium_init() == -1)
 		fatalx("usage: launch PRIV PROGRAM FILE [OPTION]...");
 	l.priv = argv[1];
-	if ((l.gossip_fd = open(argv[2], O_RDONLY | O_CLOEXEC)) == -1 ||
-	    (l.conf_fd = open(argv[3], O_RDONLY | O_CLOEXEC)) == -1)
-		fatal("%s, %s", argv[2], argv[3]);
+	l.gossip = argv[2];
+	if ((l.conf_fd = open(argv[3], O_RDONLY | O_CLOEXEC)) == -1)
+		fatal("%s", argv[3]);
 	if (options_parse(argc - 3, argv + 3, NULL, &c, &o, err, sizeof(err)) ==
 	    0) {
 		c.foreground = exec_priv_variable(environ, "FOREGROUND") !=

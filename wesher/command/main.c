@@ -1,7 +1,6 @@
 /*
  * The command wesher. It parses options and environment, and then runs one of the
- * commands in cli/command_table.c. A start executes this program again with --gossip,
- * as the unprivileged half of the daemon (gossip/).
+ * commands in cli/command_table.c.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -15,7 +14,6 @@
 #include "common/log.h"
 #include "common/sandbox/sandbox.h"
 #include "wesher/command/cli/cli.h"
-#include "wesher/gossip/gossip.h"
 #include "wesher/command/launch/launch.h"
 #include "wesher/shared/lib/lib.h"
 #include "wesher/command/options/options.h"
@@ -53,9 +51,8 @@ protect_secrets(void)
 	json_set_alloc_funcs(malloc, secret_free);
 }
 
-/* If inlined, this large frame would cost each daemon process a page of stack. */
-static __attribute__((noinline)) int
-command_main(int argc, char **argv)
+int
+main(int argc, char **argv)
 {
 	struct conf conf;
 	struct options o;
@@ -82,14 +79,4 @@ command_main(int argc, char **argv)
 	sodium_memzero(&conf, sizeof(conf));
 	sodium_memzero(&o, sizeof(o));
 	return ret;
-}
-
-int
-main(int argc, char **argv)
-{
-	if (argc >= 2 && strcmp(argv[1], "--gossip") == 0) {
-		setproctitle_init(argc, argv, environ);
-		return gossip_main();
-	}
-	return command_main(argc, argv);
 }

@@ -7,7 +7,6 @@
 #include <event2/bufferevent.h>
 
 #include "common/values/values.h"
-#include "wesher/gossip/gossip.h"
 #include "wesher/gossip/mesh/mesh.h"
 #include "wesher/gossip/net/net.h"
 #include "wesher/shared/state/state.h"

@@ -297,7 +297,7 @@ gossip_sandbox_check(void)
 	if (getresuid(&r, &e, &s) == -1 || getresgid(&gr, &ge, &gs) == -1)
 		fatal("getresuid");
 	if (r == 0 || e == 0 || s == 0 || ge == 0 || r != e || gr != ge)
-		fatalx("--gossip: only the daemon may use this option, as an "
+		fatalx("only wesher(8) starts this program, as an "
 		       "unprivileged user");
 	if (caps_get(&caps) == -1)
 		fatal("capget");

@@ -1,6 +1,6 @@
 /*
  * The gossip process's sandbox from inside. Each test is a process that enters
- * it through the functions of wesher --gossip, as an unprivileged user in a
+ * it through the functions of wesher-gossip, as an unprivileged user in a
  * directory of its own, and then tries one thing.
  */
 #include <setjmp.h>
@@ -65,7 +65,7 @@ become(void)
 
 	/* cmocka handles this signal. */
 	(void)signal(SIGSEGV, SIG_DFL);
-	/* Log as wesher --gossip does, but into /dev/null. */
+	/* Log as wesher-gossip does, but into /dev/null. */
 	log_init(LOG_D_PIPE, LOG_L_ERROR, "test", null);
 	gossip_sandbox_warm_up();
 	if (chdir(top) == -1 || prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||

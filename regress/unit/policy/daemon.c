@@ -155,8 +155,7 @@ test_hup(void **state)
 {
 	static struct handover h = {
 	    .pol = {.interface = "wgt", .keep_interface = true}};
-	const struct launch l = {.priv = "/bin/sh",
-	    .gossip_fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)};
+	const struct launch l = {.priv = "/bin/sh", .gossip = "/bin/sh"};
 	char want[256];
 
 	(void)state;

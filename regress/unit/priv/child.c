@@ -513,7 +513,7 @@ main(int argc, char *argv[], char *envp[])
 	};
 	int rv;
 
-	if (argc > 1 && strcmp(argv[1], "--gossip") == 0)
+	if (argc > 0 && strcmp(argv[0], GOSSIP_PROGRAM) == 0)
 		_exit(stub(envp));
 	if (geteuid() != 0) {
 		printf("1..0 # SKIP root is needed\n");

@@ -25,7 +25,6 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "common/values/values.h"
-#include "wesher/gossip/gossip.h"
 #include "wesher/shared/lib/lib.h"
 #include "wesher/gossip/mesh/mesh_int.h"
 #include "wesher/gossip/net/net.h"

@@ -96,13 +96,15 @@ wait_for_hello(void)
 static void __attribute__((noreturn))
 child_main(const struct child *c, pid_t parent)
 {
-	char wesher[] = "wesher", role[] = "--gossip", tz[128];
+	char name[] = GOSSIP_PROGRAM, interface[IFNAMSIZ], tz[128];
 	char path[] = "PATH=/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin";
 	/* The chunks in this cache would keep heap_trim() from freeing pages. */
 	char heap[] = "GLIBC_TUNABLES=glibc.malloc.tcache_count=0";
-	char *argv[] = {wesher, role, NULL}, *env[] = {path, heap, NULL, NULL};
+	char *argv[] = {name, interface, NULL},
+	     *env[] = {path, heap, NULL, NULL};
 	sigset_t none;
 
+	strlcpy(interface, c->interface, sizeof(interface));
 	log_init(LOG_D_PIPE, LOG_L_INFO, "wesher", c->fds[PRIV_FD_LOG]);
 	if (getenv("TZ") != NULL &&
 	    snprintf(tz, sizeof(tz), "TZ=%s", getenv("TZ")) < (int)sizeof(tz))
@@ -131,7 +133,8 @@ child_main(const struct child *c, pid_t parent)
 	wait_for_hello();
 	/* Not every libc has execveat(). */
 	(void)syscall(SYS_execveat, PRIV_FD_NEXT, "", argv, env, AT_EMPTY_PATH);
-	die(errno == EACCES ? "--user may not run wesher (try chmod 755)"
+	die(errno == EACCES ? "--user may not run " GOSSIP_PROGRAM
+			      " (try chmod 755)"
 			    : "exec");
 }
 

@@ -3,10 +3,6 @@
  * struct conf are checked; the environment is not, so wesher-priv gets a new
  * one. The cluster key leaves this process only in a sealed memfd, which
  * the gossip process gets and wesher-priv does not.
- *
- * A user who can replace the file wesher-priv becomes root. So it must belong
- * to root, or to the owner of wesher itself, and nobody else may write to it.
- * With --priv this holds for every directory above it, too.
  */
 #include <sys/fsuid.h>
 #include <sys/mman.h>
@@ -24,123 +20,7 @@
 #include "common/sys/sys.h"
 #include "wesher/command/launch/launch_int.h"
 
-#define INSTALLED_PRIV	  WESHER_LIBEXECDIR "/" PRIV_PROGRAM
 #define ENVIRON_BYTES_MAX 2048
-
-static int
-check_parents(const char *path, char *err, size_t errlen)
-{
-	char dir[PATH_MAX];
-	struct stat st;
-
-	if (strlcpy(dir, path, sizeof(dir)) >= sizeof(dir))
-		return -1;
-	do {
-		char *slash = strrchr(dir, '/');
-
-		slash[slash == dir ? 1 : 0] = '\0';
-		if (lstat(dir, &st) == -1 || !S_ISDIR(st.st_mode) ||
-		    st.st_uid != 0 || (st.st_mode & (S_IWGRP | S_IWOTH))) {
-			snprintf(err, errlen,
-			    "--priv %s: %s must belong to root and be writable "
-			    "only by root; move the program",
-			    path, dir);
-			return -1;
-		}
-	} while (dir[1] != '\0');
-	return 0;
-}
-
-int
-find_priv_check(
-    const char *path, const uid_t *also_owner, char *err, size_t errlen)
-{
-	struct stat st;
-
-	if (lstat(path, &st) == -1) {
-		snprintf(err, errlen, "%s: %s", path, strerror(errno));
-		return -1;
-	}
-	if (!S_ISREG(st.st_mode) || !(st.st_mode & S_IXUSR)) {
-		snprintf(err, errlen, "%s: expected a program", path);
-		return -1;
-	}
-	if (st.st_mode & (S_IWGRP | S_IWOTH)) {
-		snprintf(err, errlen,
-		    "%s is writable by others; try chmod go-w", path);
-		return -1;
-	}
-	if (st.st_uid != 0 &&
-	    (also_owner == NULL || st.st_uid != *also_owner)) {
-		snprintf(err, errlen, "%s must belong to %s; try chown", path,
-		    also_owner == NULL ? "root"
-				       : "root or the owner of wesher");
-		return -1;
-	}
-	return also_owner == NULL ? check_parents(path, err, errlen) : 0;
-}
-
-/*
- * Where wesher-priv may be, relative to wesher's own executable: in a build
- * tree, then where `make install` and distributions put it. So the two programs
- * may be installed under a different PREFIX than they were built with, or moved
- * together.
- */
-static const char *const search_dirs[] = {
-    ".", "../libexec", "../libexec/wesher", "../lib/wesher"};
-
-/* Returns 0, or -1 if wesher-priv is in none of search_dirs. */
-static int
-find_near_wesher(char path[PATH_MAX])
-{
-	char exe[PATH_MAX], file[PATH_MAX + 64];
-	ssize_t n = readlink("/proc/self/exe", exe, sizeof(exe) - 1);
-	size_t i;
-
-	if (n <= 0 || exe[0] != '/')
-		return -1;
-	exe[n] = '\0';
-	*strrchr(exe, '/') = '\0';
-	for (i = 0; i < sizeof(search_dirs) / sizeof(search_dirs[0]); i++) {
-		snprintf(file, sizeof(file), "%s/%s/" PRIV_PROGRAM, exe,
-		    search_dirs[i]);
-		if (realpath(file, path) != NULL)
-			return 0;
-	}
-	return -1;
-}
-
-int
-find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
-    size_t errlen)
-{
-	static const uid_t root = 0;
-	struct stat self;
-
-	if (explicit != NULL) {
-		if (realpath(explicit, path) != NULL)
-			return find_priv_check(path, NULL, err, errlen);
-		snprintf(err, errlen, "--priv %s: %s: expected a program",
-		    explicit, strerror(errno));
-		return -1;
-	}
-	if (fstat(self_fd, &self) == -1) {
-		snprintf(err, errlen, "cannot examine wesher itself: %s",
-		    strerror(errno));
-		return -1;
-	}
-	/* Only the file is checked, because on Debian the group staff can write
-	 * to /usr/local. */
-	if (find_near_wesher(path) == 0)
-		return find_priv_check(path, &self.st_uid, err, errlen);
-	if (realpath(INSTALLED_PRIV, path) != NULL)
-		return find_priv_check(path, &root, err, errlen);
-	snprintf(err, errlen,
-	    PRIV_PROGRAM " is neither next to wesher nor in ../libexec or "
-			 "../lib/wesher from there, nor at " INSTALLED_PRIV
-			 ": install wesher again");
-	return -1;
-}
 
 /* The entry NAME=VALUE of a variable, or NULL. */
 static char *
@@ -250,8 +130,9 @@ exec_priv(enum exec_priv what, const struct conf *c,
     const struct exec_params *params, char *const *envp, char *err,
     size_t errlen)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], gossip[PATH_MAX];
 	struct launch l = {.priv = path,
+	    .gossip = gossip,
 	    .config_file = params->config_file,
 	    .has_own_name = c->has_own_name,
 	    .on_locked = params->on_locked,
@@ -266,14 +147,8 @@ exec_priv(enum exec_priv what, const struct conf *c,
 	 * key file may be /dev/fd/63.
 	 */
 	closefrom(STDERR_FILENO + 1);
-	if ((l.gossip_fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)) ==
-	    -1) {
-		snprintf(err, errlen,
-		    "cannot open /proc/self/exe: %s; mount /proc",
-		    strerror(errno));
-		return -1;
-	}
-	if (find_priv(params->priv, l.gossip_fd, path, err, errlen) == -1)
+	if (find_priv(params->priv, path, err, errlen) == -1 ||
+	    find_program(GOSSIP_PROGRAM, path, gossip, err, errlen) == -1)
 		return -1;
 	if (params->access != NULL)
 		l.access = *params->access;

@@ -18,22 +18,6 @@
 #define HOSTS_LOCK RUN_DIR "/hosts.lock"
 #define SPARE_FDS  4
 
-/* Find wesher-hosts next to wesher-priv, whose file and directory were already
- * checked. */
-static bool
-find_program(const char *priv, char path[PATH_MAX])
-{
-	struct stat st, checked;
-
-	snprintf(path, PATH_MAX, "%.*s/" PROGRAM,
-	    (int)(strrchr(priv, '/') - priv), priv);
-	if (lstat(path, &st) == -1 || stat(priv, &checked) == -1)
-		return false;
-	errno = EPERM;
-	return S_ISREG(st.st_mode) && !(st.st_mode & (S_IWGRP | S_IWOTH)) &&
-	       (st.st_uid == 0 || st.st_uid == checked.st_uid);
-}
-
 /* Without CAP_CHOWN, only a member of a group can give it to a new file. */
 static void
 join_group_of(const char *file)
@@ -92,7 +76,7 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 {
 	struct hosts_setup setup = {.version = HOSTS_VERSION};
 	int fds[HOSTS_FD_END], sv[2], fd;
-	char path[PATH_MAX];
+	char path[PATH_MAX], why[PATH_MAX];
 
 	prepare_setup(pol, &setup, fds);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1 ||
@@ -102,10 +86,9 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 	out[0] = sv[0];
 	fds[HOSTS_FD_SOCKET] = sv[1];
 	fds[HOSTS_FD_TABLE] = out[1];
-	if (!find_program(priv, path))
-		log_warnx("cannot run %s: %s; install wesher again, with the "
-			  "same owner for all programs, or try --no-etc-hosts",
-		    path, strerror(errno));
+	if (find_program(PROGRAM, priv, path, why, sizeof(why)) == -1)
+		log_warnx(
+		    "cannot run " PROGRAM ": %s; or try --no-etc-hosts", why);
 	else if (fork() == 0)
 		exec_hosts(path, fds, &setup);
 	for (fd = HOSTS_FD_SOCKET; fd < HOSTS_FD_END; fd++)

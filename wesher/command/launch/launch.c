@@ -77,13 +77,12 @@ launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
     const char *keydir)
 {
 	struct handover_watched *w = h->watched;
-	char link[32], program[sizeof(w->path)];
-	ssize_t n;
+	char command[PATH_MAX] = "";
 
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", l->gossip_fd);
-	n = readlink(link, program, sizeof(program));
+	(void)!readlink("/proc/self/exe", command, sizeof(command) - 1);
 	watch_file(w++, WATCHED_PROGRAM, "%s", l->priv);
-	watch_file(w++, WATCHED_PROGRAM, "%.*s", n < 0 ? 0 : (int)n, program);
+	watch_file(w++, WATCHED_PROGRAM, "%s", command);
+	watch_file(w++, WATCHED_PROGRAM, "%s", l->gossip);
 	/* These files have the options of the units and services. */
 	watch_file(w++, WATCHED_SETTINGS, "%s/default/wesher", etcdir);
 	watch_file(w++, WATCHED_SETTINGS, "%s/wesher/%s.env", etcdir,
@@ -130,16 +129,19 @@ pass_fd(struct handover *h, enum handover_fd number, int fd)
 	if (dup2(fd, (int)number) == -1)
 		fatal("descriptors");
 	close(fd);
-	h->given |= 1u << number;
+	h->given |= UINT64_C(1) << number;
 }
 
 static void
 start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 {
-	struct child child = {.exe = l->gossip_fd};
+	struct child child = {.exe = open(l->gossip, O_RDONLY | O_CLOEXEC),
+	    .interface = c->interface};
 	char why[512];
 	int sv[2], logpipe[2];
 
+	if (child.exe == -1)
+		fatal("cannot open %s", l->gossip);
 	if (runas_find(c->user, &child.user, why, sizeof(why)) == -1)
 		fatalx("%s", why);
 	child.dir = dirs_state(STATE_DIR, c, &child.user);
@@ -331,7 +333,6 @@ launch_prepare(const struct conf *c, const struct launch *from)
 
 	log_init(c->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
 	    (enum log_level)c->log_level, "wesher", -1);
-	l.gossip_fd = dup_above_reserved(l.gossip_fd);
 	l.conf_fd = dup_above_reserved(l.conf_fd);
 	begin_handover(&h, c);
 	if ((bad = launch_policy_error(&h.pol)) != NULL)

@@ -148,6 +148,7 @@ struct child {
 	struct runas user;
 	int dir; /* the state directory, O_PATH */
 	int exe; /* the program to execute */
+	const char *interface; /* its argument, which is only for ps(1) */
 	int fds[PRIV_FD_NEXT]; /* by enum priv_fd; -1 becomes /dev/null */
 };
 
@@ -184,7 +185,7 @@ int dirs_resolv_target(const char *etcdir);
 /* What a start needs besides the options. */
 struct launch {
 	const char *priv; /* the path of wesher-priv */
-	int gossip_fd; /* the program that becomes the gossip process */
+	const char *gossip; /* the path of wesher-gossip */
 	int conf_fd; /* becomes PRIV_FD_CONF of that process */
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
@@ -230,24 +231,6 @@ int exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE]);
 /* Write c and the rules into a sealed memfd, close-on-exec. Returns the descriptor, or
  * -1 (errno). */
 int exec_priv_memfd(const struct conf *c, const struct launch_access *a);
-
-/*
- * Find wesher-priv, and store its canonical path. An explicit path (--priv) and
- * all its parents must be root's and not writable by others. Otherwise it is
- * searched next to wesher's executable self_fd and in the matching libexec
- * directories, where self_fd's owner may own it too, and last in the libexec
- * directory that was compiled in. Returns 0, or -1 with a message in err.
- */
-int find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
-    size_t errlen);
-
-/*
- * Check the program at a canonical path; exported for tests. Root or
- * *also_owner may own it. If also_owner is NULL, the file and all directories
- * above it must be root's.
- */
-int find_priv_check(
-    const char *canonical, const uid_t *also_owner, char *err, size_t errlen);
 
 /* netlink.c */
 
@@ -303,7 +286,7 @@ void exit_off_chains(struct nft *n, const char *interface);
 /* hosts_process.c */
 
 /*
- * Start the wesher-hosts in the directory of the program priv. fds gets
+ * Start the wesher-hosts that belongs to the program priv. fds gets
  * wesher-priv's socket and the table file. If wesher-hosts cannot run, that is
  * logged and its end of the socket is closed. Other errors end the process with
  * a message.
@@ -401,6 +384,27 @@ bool privileges_drop(const struct runas *as, uint32_t caps);
 
 /* Set the resource limits of the next program. fatal()s. */
 void privileges_limit(unsigned descriptors);
+
+/* programs.c */
+
+/*
+ * Find a program, and store its canonical path. It is searched beside the program priv,
+ * unless that is NULL, then next to wesher's executable and in the matching libexec
+ * directories, and last in the libexec directory that was compiled in. Returns 0, or -1
+ * with a message in err.
+ */
+int find_program(const char *name, const char *priv, char path[PATH_MAX],
+    char *err, size_t errlen);
+/* The same for wesher-priv. explicit is the path of --priv, or NULL. */
+int
+find_priv(const char *explicit, char path[PATH_MAX], char *err, size_t errlen);
+/*
+ * Check the program at a canonical path; exported for tests. Root or
+ * *also_owner may own it. If also_owner is NULL, the file and all directories
+ * above it must be root's.
+ */
+int find_priv_check(
+    const char *canonical, const uid_t *also_owner, char *err, size_t errlen);
 
 /* userspace.c */
 

@@ -274,10 +274,10 @@ test_privfind_link(void **state)
 
 	snprintf(path, sizeof(path), "%s/f", (char *)*state);
 	assert_int_equal(symlink("/bin/sh", path), 0);
-	assert_int_equal(find_priv(path, -1, found, err, sizeof(err)), 0);
+	assert_int_equal(find_priv(path, found, err, sizeof(err)), 0);
 	assert_null(strstr(found, "wesher-test"));
 	assert_int_equal(
-	    find_priv("/nonexistent", -1, found, err, sizeof(err)), -1);
+	    find_priv("/nonexistent", found, err, sizeof(err)), -1);
 	assert_string_equal(err,
 	    "--priv /nonexistent: No such file or directory: expected a "
 	    "program");

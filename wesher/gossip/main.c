@@ -1,5 +1,5 @@
 /*
- * The gossip process: `wesher --gossip`, uid _wesher, root directory
+ * The gossip process: wesher-gossip, uid _wesher, root directory
  * /var/lib/wesher/<interface>. It does all work that faces the network, and
  * asks wesher-priv for what needs root (wesher-priv(8)). This file connects the
  * mesh to libevent, so that the mesh itself needs no event loop.
@@ -8,6 +8,8 @@
  * entered, and files outside the chroot are opened first. Keys are kept in
  * sodium_malloc(3) memory.
  */
+#include <sys/prctl.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -470,9 +472,14 @@ start_in_sandbox(void)
 		fatalx("out of memory");
 }
 
+/* The exit status is 0 after LEAVE or STOP, and else 1. */
 int
-gossip_main(void)
+main(int argc, char *argv[])
 {
+	setproctitle_init(argc, argv, environ);
+	setprogname("wesher"); /* for the titles of the subprocesses */
+	/* Older kernels name the process after the descriptor that was executed. */
+	(void)prctl(PR_SET_NAME, GOSSIP_PROGRAM, 0, 0, 0);
 	log_init(LOG_D_PIPE, LOG_L_WARN, "wesher", PRIV_FD_LOG);
 	signal(SIGINT, SIG_IGN);
 	signal(SIGTERM, SIG_IGN);
