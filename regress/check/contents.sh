@@ -7,10 +7,10 @@ runs_own_program() { # ROOT SERVICE
 
 check_contents() { # PACKAGE ROOT LIBEXECDIR SERVICE
 	check "$1: its service runs the packaged program" runs_own_program "$2" "$4"
-	for f in wesher-priv wesher-hosts; do
+	for f in wesher-priv wesher-policy wesher-gossip wesher-hosts; do
 		check "$1: $f is executable" test -x "$2/$3/$f"
 	done
-	for f in wesher wesher-priv wesher-hosts; do
+	for f in wesher wesher-priv wesher-policy wesher-gossip wesher-hosts; do
 		check "$1: $f has its manual" ls "$2/usr/share/man/man8/$f".8*
 	done
 	check "$1: it has completions" test -s "$2/usr/share/bash-completion/completions/wesher"

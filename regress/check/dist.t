@@ -21,7 +21,7 @@ build() { # FOLDER
 }
 check "the tarball builds with make alone" build one
 check "elsewhere, too" build another/longer/place
-for p in wesher wesher-priv wesher-hosts; do
+for p in wesher wesher-priv wesher-policy wesher-gossip wesher-hosts; do
 	check "$p: the same bytes" cmp "$OUT/one/wesher-$version/build/$p" \
 	    "$OUT/another/longer/place/wesher-$version/build/$p"
 	check "$p tells no place" not grep -qF "$OUT" \

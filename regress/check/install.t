@@ -4,13 +4,14 @@
 . "$(dirname "$0")/lib.sh"
 root=$OUT/root
 check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
-for f in sbin/wesher libexec/wesher-priv libexec/wesher-hosts \
-    share/wesher/recipes/wesher-hook; do
+for f in sbin/wesher libexec/wesher-priv libexec/wesher-policy libexec/wesher-gossip \
+    libexec/wesher-hosts share/wesher/recipes/wesher-hook; do
 	check "$f is executable" test -x "$root/usr/$f"
 	check "$f has no special bits" not test -u "$root/usr/$f" -o \
 	    -g "$root/usr/$f"
 done
 for f in share/man/man8/wesher.8 share/man/man8/wesher-priv.8 \
+    share/man/man8/wesher-policy.8 share/man/man8/wesher-gossip.8 \
     share/man/man8/wesher-hosts.8 share/man/man5/wesher.conf.5 \
     share/man/man7/wesher-protocol.7 share/man/man7/wesher-messages.7 \
     lib/systemd/system/wesher.service \
@@ -84,8 +85,8 @@ check "and a different program named wesher" spares usr/sbin/wesher
 # With -E the object is the list of macros. CI=true makes a redefinition an error.
 fortify_level_is() { # LEVEL COMPILER-OPTIONS
 	"$MAKE" -s -B CI=true O="$OUT/macros" CC="cc -U_FORTIFY_SOURCE $2" CPPFLAGS= \
-	    CFLAGS="-O2 -dM -E" "$OUT/macros/obj/wesher/main.o" &&
-	    grep -x "#define _FORTIFY_SOURCE $1" "$OUT/macros/obj/wesher/main.o"
+	    CFLAGS="-O2 -dM -E" "$OUT/macros/obj/wesher/command/main.o" &&
+	    grep -x "#define _FORTIFY_SOURCE $1" "$OUT/macros/obj/wesher/command/main.o"
 }
 check "_FORTIFY_SOURCE is 2 by default" fortify_level_is 2 ""
 check "a compiler that predefines it keeps its level" fortify_level_is 1 -D_FORTIFY_SOURCE=1

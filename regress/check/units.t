@@ -108,12 +108,16 @@ for profile in wesher wesher-priv; do
 	check "AppArmor: $profile is accepted" apparmor_parser -Q -K \
 	    "$root/usr/share/wesher/apparmor/$profile"
 done
-priv_rules() {
-	sed -n '/^profile wesher-priv /,/^}/p' "$root/usr/share/wesher/apparmor/wesher-priv"
+rules_of() { # PROFILE
+	sed -n "/^profile $1 /,/^}/p" "$root/usr/share/wesher/apparmor/wesher-priv"
 }
-check "wesher-priv may read in /etc" eval 'priv_rules | grep -q "^ */etc/.* r,"'
-check "but neither write there nor execute" \
-    not eval 'priv_rules | grep -E "^ *(/etc/.* [a-z]*w|[/@].* [a-zA-Z]*x)"'
+check "wesher-policy may read in /etc" eval 'rules_of wesher-policy | grep -q "^ */etc/.* r,"'
+check "but has no capability and no key" \
+    not eval 'rules_of wesher-policy | grep -E "^ *(capability|/.*key)"'
+for profile in wesher-priv wesher-policy; do
+	check "$profile may neither write in /etc nor execute" \
+	    not eval 'rules_of $profile | grep -E "^ *(/etc/.* [a-z]*w|[/@].* [a-zA-Z]*x)"'
+done
 check "no transition scrubs the environment of ours" not grep -E \
 	    'wesher.* r?Px' "$root"/usr/share/wesher/apparmor/wesher*
 
