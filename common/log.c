@@ -1,6 +1,6 @@
 /*
  * Logging for all programs. A line may contain a peer's bytes, which are
- * escaped here and nowhere else. wesher-priv receives the gossip process's
+ * escaped here and nowhere else. wesher-policy receives the gossip process's
  * lines through a pipe, one write(2) for each line, and never trusts their
  * form.
  */

@@ -19,7 +19,7 @@ enum log_dest {
 	LOG_D_STDERR, /* "2026-01-31 12:00:00.123 warn: text" on fd 2 */
 	LOG_D_PLAIN, /* "wesher: text" on fd 2, for the operator's command */
 	LOG_D_PIPE, /* "<4>text\n" in one write(2) to an inherited pipe */
-	LOG_D_SINK /* handed to a function (wesher-priv's syslog socket) */
+	LOG_D_SINK /* handed to a function (wesher-policy's syslog socket) */
 };
 
 extern struct log_settings {

@@ -1,4 +1,4 @@
-/* The log functions that only the command and its children call. wesher-priv does
+/* The log functions that only the command and its children call. wesher-policy does
  * not link this file: it takes over the settings that the command has found. */
 #include <sys/stat.h>
 

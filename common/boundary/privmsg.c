@@ -1,4 +1,4 @@
-/* Names, sizes and conversions of the records between wesher-priv and the
+/* Names, sizes and conversions of the records between wesher-policy and the
  * gossip process. */
 #include <errno.h>
 #include <string.h>
@@ -13,7 +13,7 @@ static const struct {
 #define TYPE(name, number, size, member) {(number), (size), #name},
     PRIV_RECORDS(TYPE){0, 0, "?"}};
 
-/* No hidden padding: wesher-priv checks every byte of a record. */
+/* No hidden padding: wesher-policy checks every byte of a record. */
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): `member` is a field name */
 #define SIZE(name, number, size, member)                                \
 	_Static_assert(sizeof(((union priv_msg *)0)->member) == (size), \

@@ -17,10 +17,11 @@
  * end a message or a rule. All expressions work on register 1.
  */
 #define NFT_TABLE_PREFIX "wesher-"
-/* wesher-priv fills this chain, since only it knows this host's port and address. */
+/* wesher-policy fills this chain, since only it knows this host's port and address. */
 #define NFT_OWN_CHAIN "own"
 /* On an exit node, it accepts IPv6 unless the destination is in a LAN of the host. */
-#define NFT_EXIT_IPV6_CHAIN "exit_ipv6"
+#define NFT_EXIT_IPV6_CHAIN   "exit_ipv6"
+#define NFT_UDP_REPLIES_CHAIN "udp_replies"
 /* The command writes these chains for the access rules: see
  * wesher/command/launch/filter_chains.c. */
 #define NFT_SELF_CHAIN	      "self"

@@ -1,5 +1,5 @@
 /*
- * The ledger as root's commands read it. wesher-priv writes the file and may be
+ * The ledger as root's commands read it. wesher-policy writes the file and may be
  * compromised. A succession names an administrator's key, which these commands
  * save, put into invitations and trust when they sign. So a succession is
  * accepted only with its signature.
@@ -15,7 +15,7 @@
 
 /*
  * Release 1.0 saved no signatures, and only root wrote its ledger. Root copies the
- * successions of such a ledger to this file before wesher-priv first gets the ledger.
+ * successions of such a ledger to this file before wesher-policy first gets the ledger.
  */
 #define TRUSTED_SUFFIX "-trusted"
 

@@ -167,7 +167,7 @@ bool ticket_covers(const char *pattern, const char *name);
 /*
  * The ledger is root's summary of the records seen so far, so that the gossip
  * process cannot undo them. The file has a constant size, so a full disk loses
- * nothing: wesher-priv(8), FILES. wesher-priv writes it while it runs, and
+ * nothing: wesher-priv(8), FILES. wesher-policy writes it while it runs, and
  * root's commands read it.
  */
 #define LEDGER_SUFFIX  ".ledger"

@@ -1,4 +1,4 @@
-/* Decides which prefixes the options accept. wesher-priv enforces this, and the
+/* Decides which prefixes the options accept. wesher-policy enforces this, and the
  * gossip process checks in advance. */
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Checks of values that cross a trust boundary. Both programs use them, so the
- * gossip process knows what wesher-priv would refuse. */
+ * gossip process knows what wesher-policy would refuse. */
 
 #include <sodium.h>
 

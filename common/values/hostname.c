@@ -1,6 +1,6 @@
 /*
  * Decides which members' names may be in /etc/hosts. wesher-hosts enforces
- * this. wesher-priv and the gossip process check in advance, to report the
+ * this. wesher-policy and the gossip process check in advance, to report the
  * names that get no entry.
  */
 #include <ctype.h>

@@ -1,6 +1,6 @@
 /*
  * The overlay address of a name: see wesher-protocol(7). Both programs derive
- * it, so wesher-priv does not have to trust an address from the gossip process.
+ * it, so wesher-policy does not have to trust an address from the gossip process.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
  * wesher-hosts(8), which keeps the members' entries in /etc/hosts up to date.
- * request.c checks a request of wesher-priv, text.c composes the new text, and
+ * request.c checks a request of wesher-policy, text.c composes the new text, and
  * file.c replaces the file.
  */
 #ifndef PRIV_HOSTS_HOSTS_H

@@ -1,8 +1,8 @@
 /*
  * wesher-hosts, the only process that keeps uid 0: see wesher-hosts(8). It has
- * no capability, no netlink socket and no key. wesher-priv may be compromised,
+ * no capability, no netlink socket and no key. wesher-policy may be compromised,
  * and must be able to put nothing into /etc/hosts but members' names with
- * overlay addresses. wesher-hosts does not log; wesher-priv reports its answers
+ * overlay addresses. wesher-hosts does not log; wesher-policy reports its answers
  * and its exit.
  */
 #include <sys/prctl.h>
@@ -30,7 +30,7 @@ main(void)
 		    stderr);
 		return 1;
 	}
-	/* If this process hangs, it must not outlive wesher-priv and keep the
+	/* If this process hangs, it must not outlive wesher-policy and keep the
 	 * file locked. */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) == -1 ||
 	    confine(&setup.sandbox, HOSTS_FD_LANDLOCK) != NULL ||

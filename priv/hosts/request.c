@@ -1,4 +1,4 @@
-/* One request to wesher-hosts. A compromised wesher-priv could change the table
+/* One request to wesher-hosts. A compromised wesher-policy could change the table
  * at any moment, so the rows are copied once and checked in the copy. */
 #include <errno.h>
 #include <stdlib.h>

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "priv/kernel/kernel.h"
+#include "priv/priv.h"
 #include "wesher/policy/policy.h"
 #include "wesher/command/compiler/compiler.h"
 #include "wesher/command/launch/launch_int.h"
@@ -63,6 +64,7 @@ main(void)
 	double ms[ROUNDS];
 	struct words w;
 	struct nft fixed;
+	uint32_t at[3] = {0};
 	int64_t began;
 	int i, err;
 
@@ -73,7 +75,8 @@ main(void)
 	free(text);
 	nft_init(&fixed, conf.interface);
 	filter_chains(&fixed, &conf);
-	p.table = (struct table){.rules = fixed.b, .nrules = fixed.len};
+	at[2] = (uint32_t)fixed.len;
+	steps_use(conf.interface, fixed.b, at);
 	err = nftables_open(conf.interface, true);
 	for (i = 0; i < ROUNDS; i++) {
 		began = clock_now();

@@ -34,7 +34,7 @@ static const char *const addrs[] = {"192.0.2.1", "192.0.2.2", "198.51.100.7",
 static struct fz in;
 static struct priv *p;
 static struct policy pol;
-static struct wgkey wgkey = {.fd = -1};
+static struct wgkey wgkey;
 static uint8_t keys[KEYS][WG_KEY_LEN], privkey[WG_KEY_LEN];
 static struct ipaddr addr_of[ADDRS];
 static int peer_end;
@@ -69,10 +69,8 @@ LLVMFuzzerInitialize(int *argc, char ***argv)
 	}
 	for (i = 0; i < ADDRS; i++)
 		must(ipaddr_parse(addrs[i], &addr_of[i]) == 0);
-	wgkey.priv = sodium_malloc(WG_KEY_LEN);
 	memset(privkey, 0x40, WG_KEY_LEN);
-	memcpy(wgkey.priv, privkey, WG_KEY_LEN);
-	(void)crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	(void)fk_load_key(privkey[0], wgkey.pub);
 	p = calloc(1, sizeof(*p));
 	must(p != NULL && seqpacket_pair(sv) == 0);
 	p->boundary = sv[0];

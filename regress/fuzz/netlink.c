@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "priv/kernel/kernel_int.h"
+#include "wesher/policy/rtnl/rtnl.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct fz input;

@@ -9,6 +9,7 @@
 
 #include "regress/unit/rig/vec.h"
 
+#include "common/calls/calls.h"
 #include "wesher/command/compiler/compiler.h"
 #include "wesher/gossip/proto/proto.h"
 #include "wesher/shared/rules/rules.h"
@@ -232,6 +233,49 @@ events(void)
 	TEXT("boundary",
 	    "\x3b\x47\0\1\x75\0\0\0\1\7\x47\0\2\x35\1\0\0\2\11\6\4\x47\0\3\x0d"
 	    "\0\0\3\0\1\x06\5");
+}
+
+/* One call with its items, as calls.c reads it. */
+static void
+one_call(enum call_type type, const void *items, size_t n, size_t size)
+{
+	uint8_t b[2048] = {1, (uint8_t)type, (uint8_t)n, 0,
+	    DEF_WIREGUARD_PORT >> 8, DEF_WIREGUARD_PORT & 0xff, 0, 0, 0, 0, 4,
+	    10, 0, 0, 1};
+
+	memcpy(b + 15, items, n * size);
+	seed("calls", "", 0, b, 15 + n * size);
+}
+
+static void
+calls(void)
+{
+	static const struct table_step steps[] = {
+	    {STEP_CHAIN, HOOK_INPUT, .chain = "local"},
+	    {STEP_SET, .addr.net.ip.len = 4},
+	    {STEP_ELEMENT, .addr.net.ip = {4, {10, 0, 0, 2}}},
+	    {STEP_RULE, .chain = "local", .addr = {{{.len = 4}, 0}, 0, 1},
+		.proto = IPPROTO_TCP, .verdict = STEP_JUMP, .target = "ping"}};
+	static const struct rtnl_rule rules[] = {
+	    {.table = 254, .to = {{4, {10}}, 8}}, {.table = 254,
+						      .sport = {7946, 7946},
+						      .local = true,
+						      .has_uid = true}};
+	static const struct wg_change peers[] = {
+	    {WG_ADD, {{1}, .addr = {4, {10, 0, 0, 2}}}},
+	    {WG_ALLOW, {{1}, .addr = {4, {192, 168, 1}}, .bits = 24}}};
+	static const struct rtnl_change route = {.dst = {4, {10, 0, 0, 2}}};
+	static const struct rtnl_fixed fixed = {
+	    {{4, {192, 168}}, 16}, 1, false};
+	int type;
+
+	one_call(CALL_TABLE_STEPS, steps, 4, sizeof(steps[0]));
+	one_call(CALL_RULES_SET, rules, 2, sizeof(rules[0]));
+	one_call(CALL_PEERS, peers, 2, sizeof(peers[0]));
+	one_call(CALL_ROUTES, &route, 1, sizeof(route));
+	one_call(CALL_FIXED_SET, &fixed, 1, sizeof(fixed));
+	for (type = 0; type < CALL_TYPES; type++)
+		one_call((enum call_type)type, "", 0, 0);
 }
 
 /* Metadata with all items. */
@@ -464,5 +508,6 @@ main(int argc, char **argv)
 			      "\xc0\x0c\0\1\0\1\0\0\0\0\0\4\xc0\0\2\1");
 	netlinks();
 	events();
+	calls();
 	return 0;
 }

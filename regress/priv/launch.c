@@ -19,13 +19,17 @@ main(int argc, char **argv)
 {
 	static struct conf c;
 	static struct options o;
-	char err[OPT_LINE];
+	char err[OPT_LINE], policy[PATH_MAX];
 	struct launch l = {0};
 
 	if (argc < 4 || sodium_init() == -1)
 		fatalx("usage: launch PRIV PROGRAM FILE [OPTION]...");
 	l.priv = argv[1];
 	l.gossip = argv[2];
+	l.policy = policy;
+	if (find_program(POLICY_PROGRAM, l.priv, policy, err, sizeof(err)) ==
+	    -1)
+		fatalx("%s", err);
 	if ((l.conf_fd = open(argv[3], O_RDONLY | O_CLOEXEC)) == -1)
 		fatal("%s", argv[3]);
 	if (options_parse(argc - 3, argv + 3, NULL, &c, &o, err, sizeof(err)) ==

@@ -46,7 +46,7 @@ bool host_gave_up_name(struct cluster *c, unsigned i);
 bool host_rules_are_current(struct cluster *c, unsigned i);
 /* `wesher rules apply`. */
 bool host_apply_rules(struct cluster *c, unsigned by, const char *text);
-/* The signed rules that wesher-priv of a running host enforces. */
+/* The signed rules that wesher-policy of a running host enforces. */
 const struct rules *host_rules(struct cluster *c, unsigned i);
 /* Has its kernel a table that filters, by rules or by default deny? */
 bool host_filters(struct cluster *c, unsigned i);

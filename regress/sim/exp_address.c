@@ -10,7 +10,7 @@
 #include "common/values/values.h"
 #include "regress/sim/hosts.h"
 
-/* wesher-priv gives an address to another key only this long after the last
+/* wesher-policy gives an address to another key only this long after the last
  * handshake with the old one. */
 #define HANDS_OVER (200 * SEC)
 

@@ -1,7 +1,7 @@
 /*
  * Tests of the simulator's whole daemons; this program speaks TAP. They test
  * the simulator: a kill leaves the tunnels, a state file is read again, names
- * resolve, and wesher-priv's rules apply. The experiments test the daemons.
+ * resolve, and wesher-policy's rules apply. The experiments test the daemons.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -204,7 +204,7 @@ test_pause(void)
 	cluster_free(c);
 }
 
-/* An address whose old key had a young session: wesher-priv makes another key
+/* An address whose old key had a young session: wesher-policy makes another key
  * wait. */
 static void
 test_boundary(void)

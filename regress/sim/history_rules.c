@@ -26,7 +26,7 @@ history_watch(struct history *h)
 				continue;
 			run_for(h->c,
 			    SEC /
-				20); /* a request to wesher-priv takes a moment */
+				20); /* a request to wesher-policy takes a moment */
 			if (!keeps_expelled(h, i, k))
 				continue;
 			h->broken = "a host keeps the tunnel of one that it "

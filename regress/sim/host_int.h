@@ -11,7 +11,7 @@
 #include "regress/sim/hosts.h"
 #include "regress/sim/sim_int.h"
 
-/* What host.c (the daemon), kernel.c (wesher-priv and its kernel) and
+/* What host.c (the daemon), kernel.c (wesher-policy and its kernel) and
  * hostwords.c share. */
 struct kernel;
 
@@ -46,7 +46,7 @@ struct host {
 	const struct parcel *stream; /* the request or reply that is handled */
 };
 
-/* The host whose code runs: the callbacks of mesh and wesher-priv have no
+/* The host whose code runs: the callbacks of mesh and wesher-policy have no
  * argument. */
 extern struct node *host_current;
 
@@ -97,18 +97,18 @@ void kernel_free(struct kernel *k);
 const struct ledger *kernel_ledger(const struct kernel *k);
 bool kernel_filters(const struct kernel *k);
 const struct rules *kernel_rules(const struct kernel *k);
-/* Start wesher-priv. It adopts the tunnels in the kernel and sends HELLO. */
+/* Start wesher-policy. It adopts the tunnels in the kernel and sends HELLO. */
 void kernel_start(struct node *n);
 /* The host's address has changed: send NET. */
 void kernel_net(struct node *n);
-/* The same after the time that wesher-priv takes to notice it. */
+/* The same after the time that wesher-policy takes to notice it. */
 void kernel_links_changed(struct node *n);
 /* Remove all peers and the interface's address. */
 void kernel_wipe(struct kernel *k);
 void kernel_forget_ledger(struct kernel *k);
-/* wesher-priv handles the daemon's requests and queues its answers. */
+/* wesher-policy handles the daemon's requests and queues its answers. */
 void kernel_take(struct node *n);
-/* Pass each record of wesher-priv to host_record(). */
+/* Pass each record of wesher-policy to host_record(). */
 void kernel_answers(struct node *n, struct parcel *p);
 void host_record(struct node *n, const union priv_msg *m);
 struct ipaddr kernel_self(const struct kernel *k);

@@ -6,7 +6,7 @@
 
 /*
  * The simulator's second kind of member: a whole daemon without sockets. Each
- * runs the production mesh and wesher-priv's own boundary code (dispatch,
+ * runs the production mesh and wesher-policy's own boundary code (dispatch,
  * apply, policy, peers) above a model of the kernel. Requests and answers take
  * a moment. The functions of sim.h work here too: start_member, crash_member
  * (the tunnels stay), leave (they go), pause_member, hold_member, partitions,

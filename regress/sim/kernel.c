@@ -1,5 +1,5 @@
 /*
- * wesher-priv of a simulated host, and its kernel. The boundary code is
+ * wesher-policy of a simulated host, and its kernel. The boundary code is
  * production's: dispatch, apply, policy and the table of peers. Messages
  * between the two processes take a moment. A model replaces netlink. It never
  * refuses, so the table of peers is also the kernel's. A peer's counters grow
@@ -24,7 +24,7 @@
 #define REKEY	 120 /* seconds after which a used session is renewed */
 
 struct kernel {
-	struct ledger *ledger; /* as wesher-priv has left it; or NULL */
+	struct ledger *ledger; /* as wesher-policy has left it; or NULL */
 	uint8_t *rules; /* the same for the signed rules */
 	size_t rules_len;
 	struct host *h;
@@ -40,7 +40,7 @@ struct kernel {
 	uint16_t port; /* of WireGuard */
 };
 
-static struct kernel *current; /* the host whose wesher-priv runs */
+static struct kernel *current; /* the host whose wesher-policy runs */
 
 static void *
 grown(void *p, size_t *cap, size_t need, size_t size)
@@ -133,12 +133,21 @@ rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr)
 	return ipaddr_eq(&current->self, addr);
 }
 
+int
+key_set(unsigned ifindex, uint16_t port)
+{
+	(void)ifindex;
+	(void)port;
+	return 0;
+}
+
 /* No machine is cloned here. */
 int
-setup_rekey(struct wgkey *k, unsigned ifindex)
+key_replace(unsigned ifindex, uint16_t port, uint8_t pub[WG_KEY_LEN])
 {
-	(void)k;
 	(void)ifindex;
+	(void)port;
+	(void)pub;
 	return -EBUSY;
 }
 
@@ -189,12 +198,6 @@ wg_apply(unsigned ifindex, const struct wg_change *ch, size_t n, int *err)
 	return 0;
 }
 
-int
-wg_event_fd(void)
-{
-	return -1;
-}
-
 void
 schedule_hosts(struct priv *p)
 {
@@ -208,11 +211,15 @@ schedule_net(struct priv *p)
 }
 
 /* Access rules are checked and kept, but filter nothing. */
-int
-nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
+void
+steps_add(const struct table_step *s)
 {
-	(void)write;
-	(void)arg;
+	(void)s;
+}
+
+int
+steps_load(void)
+{
 	return 0;
 }
 

@@ -186,7 +186,7 @@ router_reboot(struct cluster *c, unsigned r)
 	nat_clear(&c->underlay->router[r].nat[V6]);
 }
 
-/* Give the host the addresses of its links, and let wesher-priv notice. */
+/* Give the host the addresses of its links, and let wesher-policy notice. */
 static void
 configure(struct cluster *c, unsigned i)
 {

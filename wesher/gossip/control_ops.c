@@ -27,7 +27,7 @@ event_time(void)
 static void
 refresh(void)
 {
-	/* wesher-priv answers in order, so the drops arrive before the last STAT. */
+	/* wesher-policy answers in order, so the drops arrive before the last STAT. */
 	mesh_inspect(ops.mesh, true);
 	if (!mesh_may_request_stats(ops.mesh) || priv_stats() == 0)
 		control_refreshed();

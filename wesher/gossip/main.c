@@ -1,7 +1,7 @@
 /*
  * The gossip process: wesher-gossip, uid _wesher, root directory
  * /var/lib/wesher/<interface>. It does all work that faces the network, and
- * asks wesher-priv for what needs root (wesher-priv(8)). This file connects the
+ * asks wesher-policy for what needs root (wesher-priv(8)). This file connects the
  * mesh to libevent, so that the mesh itself needs no event loop.
  *
  * No byte of the state file or the network is read before the sandbox is

@@ -165,7 +165,7 @@ on_read(struct bufferevent *bev, void *arg)
 		send_response(c, status);
 		return;
 	}
-	/* One request to wesher-priv serves all clients that wait. */
+	/* One request to wesher-policy serves all clients that wait. */
 	c->waiting = true;
 	if (server_await_counters(&metrics.server))
 		metrics.cfg.refresh();

@@ -59,7 +59,7 @@ static const char *const loop_calls[] = {"epoll_wait", "epoll_pwait",
 /* Newer releases of libevent use this call. Not every libseccomp knows it. */
 static const char *const newer_calls[] = {"epoll_pwait2", NULL};
 
-/* The network and wesher-priv; Landlock limits the ports. musl tries accept(2)
+/* The network and wesher-policy; Landlock limits the ports. musl tries accept(2)
  * when accept4(2) fails. */
 static const char *const net_calls[] = {"accept", "accept4", "connect",
     "recvfrom", "recvmsg", "recvmmsg", "recvmmsg_time64", "getsockname", NULL};

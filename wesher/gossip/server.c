@@ -7,7 +7,7 @@
 
 #include "wesher/gossip/gossip_int.h"
 
-/* If wesher-priv is slower, clients are answered with the previous counters. */
+/* If wesher-policy is slower, clients are answered with the previous counters. */
 #define COUNTERS_TIMEOUT_S 1
 
 static void

@@ -1,4 +1,4 @@
-/* Detaches the daemon after startup, and logs the gossip process's exit. */
+/* Detaches the daemon after startup, and logs the end of other processes. */
 #include <sys/wait.h>
 
 #include <unistd.h>
@@ -30,6 +30,15 @@ daemon_log_child_exit(int status, bool wanted, bool explained)
 		log_errorx("the gossip process ended with status %d"
 			   "\tevent=died status=%d",
 		    WEXITSTATUS(status), WEXITSTATUS(status));
+}
+
+/* atexit(3) would make further calls. */
+void
+daemon_lost_priv(void)
+{
+	log_errorx(PRIV_PROGRAM " has crashed or was killed; the tunnels stay"
+				"\tevent=died");
+	_exit(1);
 }
 
 int

@@ -39,7 +39,7 @@ dispatch_hello(struct priv *p)
 	    .mtu = p->env.pol->mtu,
 	    .adopted = (uint32_t)p->env.peers.nadopted,
 	    .wgport = p->wgkey->port,
-	    .flags = wg_event_fd() == -1 ? 0 : PRIV_HELLO_USERSPACE,
+	    .flags = p->is_userspace ? PRIV_HELLO_USERSPACE : 0,
 	    .namelen = (uint8_t)strlen(p->name)};
 	struct priv_route kept = {.h = {.type = PRIV_KEPT}};
 	struct ipnet net = {0};

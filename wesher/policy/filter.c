@@ -3,21 +3,14 @@
  * the groups that this host is in, or forwards to, get chains. The command has written the fixed ones.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/nft/nft.h"
 #include "wesher/policy/policy.h"
 
-#include <linux/netfilter/nf_conntrack_tuple_common.h>
-
-/* After reassembly and conntrack, and before DNAT. */
-#define HOOK_PRIORITY	    (-150)
-#define AFTER_SNAT_PRIORITY 150
-#define CHAIN_SIZE	    32
-
 enum side { SOURCES, NAMED_PEERS, DESTINATIONS, OWN_DEVICES };
 
 struct writer {
-	struct nft *n;
 	struct priv *p;
 	const struct rules *r;
 	const char *base;
@@ -25,18 +18,39 @@ struct writer {
 	unsigned nfamilies,
 	    nself; /* nself is 0 while the address is not known. */
 	struct ipnet self[2];
-	uint8_t set_addrlen; /* of the latest set */
-	char members[CHAIN_SIZE]; /* for packets to this host or its devices */
+	uint8_t set_addrlen; /* of the latest set; 0 while it is empty */
+	char members
+	    [CHAIN_NAME_SIZE]; /* for packets to this host or its devices */
 	bool is_written[2][RULES_RECORDS_MAX]; /* indexed by [to][group] */
 };
 
+void
+filter_add_chain(const char *name, enum step_hook hook)
+{
+	struct table_step s = {.kind = STEP_CHAIN, .hook = (uint8_t)hook};
+
+	strlcpy(s.chain, name, sizeof(s.chain));
+	steps_add(&s);
+}
+
+void
+filter_add_rule(const char *chain, struct table_step s,
+    enum step_verdict verdict, const char *target)
+{
+	s.kind = STEP_RULE;
+	s.verdict = (uint8_t)verdict;
+	strlcpy(s.chain, chain, sizeof(s.chain));
+	strlcpy(s.target, target != NULL ? target : "", sizeof(s.target));
+	steps_add(&s);
+}
+
 static void
 add_group_chain(
-    struct writer *w, bool to, unsigned group, char name[CHAIN_SIZE])
+    struct writer *w, bool to, unsigned group, char name[CHAIN_NAME_SIZE])
 {
-	snprintf(
-	    name, CHAIN_SIZE, "%s_%s_%u", w->base, to ? "to" : "from", group);
-	nft_chain(w->n, name, NULL, 0, 0);
+	snprintf(name, CHAIN_NAME_SIZE, "%s_%s_%u", w->base, to ? "to" : "from",
+	    group);
+	filter_add_chain(name, HOOK_NONE);
 }
 
 static bool
@@ -55,16 +69,17 @@ side_has_peer(const struct peer *q, enum side side)
 	       (side == DESTINATIONS && q->adopted);
 }
 
-/* Add an overlay address to a set that begins after the set `before`. */
 static void
-add_element(
-    struct writer *w, unsigned family, const struct ipaddr *a, uint32_t before)
+add_element(struct writer *w, unsigned family, const struct ipaddr *a)
 {
-	const struct ipaddr element = family == 0 ? *a : overlay_ipv6(a);
+	struct table_step s = {.kind = STEP_SET,
+	    .addr.net.ip = family == 0 ? *a : overlay_ipv6(a)};
 
-	if (w->n->set == before)
-		nft_set(w->n, w->set_addrlen = element.len, 0);
-	nft_element(w->n, &element, 0);
+	if (w->set_addrlen == 0)
+		steps_add(&s);
+	w->set_addrlen = s.addr.net.ip.len;
+	s.kind = STEP_ELEMENT;
+	steps_add(&s);
 }
 
 /* Make a set of a group's members on one side, and return false if there are none. */
@@ -73,35 +88,32 @@ add_member_set(
     struct writer *w, unsigned family, enum side side, unsigned group)
 {
 	struct policy_env *e = &w->p->env;
-	const uint32_t before = w->n->set;
 	struct peer *q;
 
 	if (family == w->nfamilies)
 		return false;
+	w->set_addrlen = 0;
 	/* A gateway is also a source, for what it sends to its own devices. */
 	if ((side == DESTINATIONS ||
 		(side == SOURCES && e->pol->ranges.is_gateway)) &&
 	    w->nself > 0 && has_self(w, group))
-		add_element(w, family, &w->self[0].ip, before);
+		add_element(w, family, &w->self[0].ip);
 	for (q = peers_from(&e->peers, NULL); q; q = peers_next(q))
 		if (side_has_peer(q, side) &&
 		    rules_group_has(w->r, group, policy_proven_name(e, w->r, q),
 			policy_proven_key(q)))
-			add_element(w, family, &q->w.addr, before);
-	return w->n->set != before;
+			add_element(w, family, &q->w.addr);
+	return w->set_addrlen != 0;
 }
 
-/* Begin a rule that matches net, or the latest address set if net is NULL. */
-static void
-begin_addr_rule(
-    struct writer *w, const char *chain, bool to, const struct ipnet *net)
+/* Match net, or the latest address set if net is NULL. */
+static struct table_step
+match_addr(const struct writer *w, bool to, const struct ipnet *net)
 {
-	nft_rule(w->n, chain);
-	nft_load_addr(w->n, net ? net->ip.len : w->set_addrlen, to);
-	if (net == NULL)
-		nft_lookup(w->n, 0);
-	else
-		nft_range(w->n, net->ip.b, ipnet_last(net).b, net->ip.len);
+	const struct ipnet set = {.ip.len = w->set_addrlen};
+
+	return (struct table_step){
+	    .addr = {net != NULL ? *net : set, to, .is_set = net == NULL}};
 }
 
 /* Jump to `target` for packets from, or with `to` for, anybody on one side. */
@@ -111,17 +123,17 @@ jump_for_side(struct writer *w, const char *chain, bool to, enum side side,
 {
 	unsigned f;
 
-	for (f = 0; add_member_set(w, f, side, RULES_EVERYBODY); f++) {
-		begin_addr_rule(w, chain, to, NULL);
-		nft_verdict(w->n, NFT_JUMP, target);
-	}
+	for (f = 0; add_member_set(w, f, side, RULES_EVERYBODY); f++)
+		filter_add_rule(
+		    chain, match_addr(w, to, NULL), STEP_JUMP, target);
 }
 
-static struct port_range
-ports_of(const struct rule *x)
+static struct table_step
+match_ports(uint8_t proto, bool to, const struct rule *x)
 {
-	return (struct port_range){
-	    ntohs(x->pass.ports.first), ntohs(x->pass.ports.last)};
+	return (struct table_step){.proto = proto,
+	    .is_destination_port = to,
+	    .ports = {ntohs(x->pass.ports.first), ntohs(x->pass.ports.last)}};
 }
 
 /* Fill the chain that accepts the members of a group as sources, or with `to` the chain
@@ -132,48 +144,43 @@ fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
 	const struct rule *x = &w->r->v[group];
 	const bool is_net = x->kind == RULE_NETWORK;
 	const unsigned members = is_net ? RULES_EVERYBODY : group;
-	char from[CHAIN_SIZE];
+	char from[CHAIN_NAME_SIZE];
 	unsigned f;
 
 	if (w->is_written[to][group])
 		return;
 	w->is_written[to][group] = true;
 	/* Members never match a network, even if it contains their address. */
-	for (f = 0; !to && add_member_set(w, f, SOURCES, members); f++) {
-		begin_addr_rule(w, chain, false, NULL);
-		nft_verdict(w->n, is_net ? NFT_RETURN : NF_ACCEPT, NULL);
-	}
+	for (f = 0; !to && add_member_set(w, f, SOURCES, members); f++)
+		filter_add_rule(chain, match_addr(w, false, NULL),
+		    is_net ? STEP_RETURN : STEP_ACCEPT, NULL);
 	for (; x < w->r->v + w->r->n && ntohs(x->group) == group; x++)
-		if (!to && x->kind == RULE_NETWORK) {
-			begin_addr_rule(w, chain, false, &x->net);
-			nft_verdict(w->n, NF_ACCEPT, NULL);
-		} else if (to && x->kind == RULE_PASS) {
+		if (!to && x->kind == RULE_NETWORK)
+			filter_add_rule(chain, match_addr(w, false, &x->net),
+			    STEP_ACCEPT, NULL);
+		else if (to && x->kind == RULE_PASS) {
 			add_group_chain(w, false, ntohs(x->other), from);
 			fill_chain(w, false, ntohs(x->other), from);
-			nft_rule(w->n, chain);
-			if (x->proto != 0)
-				nft_match_port(
-				    w->n, x->proto, true, ports_of(x));
-			nft_verdict(w->n, NFT_JUMP, from);
+			filter_add_rule(chain, match_ports(x->proto, true, x),
+			    STEP_JUMP, from);
 		}
 }
 
 static void
 add_destination(struct writer *w, unsigned group, const struct ipnet *net)
 {
-	char chain[CHAIN_SIZE];
+	char chain[CHAIN_NAME_SIZE];
 
 	add_group_chain(w, true, group, chain);
-	begin_addr_rule(w, net ? w->base : w->members, true, net);
-	nft_verdict(w->n, NFT_JUMP, chain);
+	filter_add_rule(net ? w->base : w->members, match_addr(w, true, net),
+	    STEP_JUMP, chain);
 	fill_chain(w, true, group, chain);
 }
 
 static void
-jump(struct writer *w, const char *from, const char *to)
+jump(const char *from, const char *to)
 {
-	nft_rule(w->n, from);
-	nft_verdict(w->n, NFT_JUMP, to);
+	filter_add_rule(from, (struct table_step){0}, STEP_JUMP, to);
 }
 
 /* A device has no filter of its own, so filter all that this gateway sends to it. After
@@ -182,13 +189,12 @@ jump(struct writer *w, const char *from, const char *to)
 static void
 filter_to_devices(struct writer *w)
 {
-	char chain[CHAIN_SIZE];
+	char chain[CHAIN_NAME_SIZE];
 
 	jump_for_side(w, w->base, false, OWN_DEVICES, NFT_DNS_CHAIN);
 	snprintf(chain, sizeof(chain), "%s_devices", w->base);
-	nft_chain(
-	    w->n, chain, "filter", NF_INET_POST_ROUTING, AFTER_SNAT_PRIORITY);
-	jump(w, chain, NFT_ANSWERS_CHAIN);
+	filter_add_chain(chain, HOOK_POSTROUTING);
+	jump(chain, NFT_ANSWERS_CHAIN);
 	jump_for_side(w, chain, true, OWN_DEVICES, w->members);
 }
 
@@ -197,25 +203,25 @@ filter_to_devices(struct writer *w)
  * chain checks, and also one for the host. `selector` accepts all other packets.
  */
 static void
-filter_own_addresses(struct writer *w, const char *selector, uint32_t hook)
+filter_own_addresses(
+    struct writer *w, const char *selector, enum step_hook hook)
 {
-	char chain[CHAIN_SIZE], to[CHAIN_SIZE];
+	char chain[CHAIN_NAME_SIZE], to[CHAIN_NAME_SIZE];
 	unsigned i;
 
 	snprintf(chain, sizeof(chain), "%s_%s", w->base, selector);
-	nft_chain(w->n, chain, "filter", hook, HOOK_PRIORITY);
-	jump(w, chain, NFT_EXEMPT_CHAIN);
-	for (i = 0; hook == NF_INET_PRE_ROUTING && i < w->nself; i++) {
-		begin_addr_rule(w, chain, true, &w->self[i]);
-		nft_verdict(w->n, NF_ACCEPT, NULL);
-	}
-	jump(w, chain, selector);
+	filter_add_chain(chain, hook);
+	jump(chain, NFT_EXEMPT_CHAIN);
+	for (i = 0; hook == HOOK_PREROUTING && i < w->nself; i++)
+		filter_add_rule(
+		    chain, match_addr(w, true, &w->self[i]), STEP_ACCEPT, NULL);
+	jump(chain, selector);
 	for (i = 0; i < w->r->n; i++)
 		if (has_self(w, i)) {
 			add_group_chain(w, true, i, to);
-			jump(w, chain, to);
+			jump(chain, to);
 		}
-	jump(w, chain, NFT_PING_CHAIN);
+	jump(chain, NFT_PING_CHAIN);
 }
 
 /*
@@ -226,31 +232,30 @@ filter_own_addresses(struct writer *w, const char *selector, uint32_t hook)
 static void
 check_udp_replies(struct writer *w)
 {
-	const char *const chain = "udp_replies";
-	char from[CHAIN_SIZE];
+	const char *const chain = NFT_UDP_REPLIES_CHAIN;
+	char from[CHAIN_NAME_SIZE];
 	const struct rule *x;
 	unsigned f;
 
-	nft_chain(w->n, chain, NULL, 0, 0);
+	filter_add_chain(chain, HOOK_NONE);
 	for (f = 0; add_member_set(w, f, NAMED_PEERS, RULES_EVERYBODY); f++) {
-		begin_addr_rule(w, w->base, true, &w->self[f]);
-		nft_match(w->n, "meta", NFT_META_L4PROTO, IPPROTO_UDP);
-		nft_match(w->n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_REPLY);
-		nft_load_addr(w->n, w->set_addrlen, false);
-		nft_lookup(w->n, 0);
-		nft_verdict(w->n, NFT_JUMP, chain);
+		struct table_step s = match_addr(w, true, &w->self[f]);
+
+		s.is_udp_reply = true;
+		s.other_addr = match_addr(w, false, NULL).addr;
+		filter_add_rule(w->base, s, STEP_JUMP, chain);
 	}
-	jump(w, chain, NFT_UDP_EXEMPT_CHAIN);
+	jump(chain, NFT_UDP_EXEMPT_CHAIN);
 	for (x = w->r->v; x < w->r->v + w->r->n; x++)
 		if (x->kind == RULE_PASS && x->proto != IPPROTO_TCP &&
 		    has_self(w, ntohs(x->other))) {
 			add_group_chain(w, false, ntohs(x->group), from);
 			fill_chain(w, false, ntohs(x->group), from);
-			nft_rule(w->n, chain);
-			nft_match_port(w->n, IPPROTO_UDP, false, ports_of(x));
-			nft_verdict(w->n, NFT_JUMP, from);
+			filter_add_rule(chain,
+			    match_ports(IPPROTO_UDP, false, x), STEP_JUMP,
+			    from);
 		}
-	jump(w, chain, w->members);
+	jump(chain, w->members);
 }
 
 static void
@@ -265,28 +270,26 @@ add_networks(struct writer *w, bool internet6)
 }
 
 void
-filter_write(
-    struct nft *n, struct priv *p, const struct rules *r, const char *base)
+filter_write(struct priv *p, const struct rules *r, const char *base)
 {
 	const struct route_options *roles = &p->env.pol->ranges;
 	const struct ipaddr *self = policy_own_addr(&p->env);
-	struct writer w = {n, p, r, base,
+	struct writer w = {p, r, base,
 	    1 + is_dual_stack(roles, &p->env.pol->overlay),
 	    .self = {ipnet_host(self), {overlay_ipv6(self), 128}}};
 	unsigned i, f;
 
 	w.nself = self->len != 0 ? w.nfamilies : 0;
 	snprintf(w.members, sizeof(w.members), "%s_members", base);
-	nft_chain(n, w.members, NULL, 0, 0);
-	nft_chain(n, base, "filter", NF_INET_PRE_ROUTING, HOOK_PRIORITY);
-	for (f = 0; f < w.nself; f++) {
-		begin_addr_rule(&w, base, true, &w.self[f]);
-		nft_verdict(n, NFT_JUMP, NFT_SELF_CHAIN);
-	}
+	filter_add_chain(w.members, HOOK_NONE);
+	filter_add_chain(base, HOOK_PREROUTING);
+	for (f = 0; f < w.nself; f++)
+		filter_add_rule(base, match_addr(&w, true, &w.self[f]),
+		    STEP_JUMP, NFT_SELF_CHAIN);
 	if (w.nself > 0 && r == &p->env.rules[RULES_SIGNED])
 		check_udp_replies(&w);
-	jump(&w, base, NFT_EXEMPT_CHAIN);
-	jump(&w, base, w.members);
+	jump(base, NFT_EXEMPT_CHAIN);
+	jump(base, w.members);
 	if (roles->is_gateway)
 		filter_to_devices(&w);
 	for (i = 0; i < r->n; i++)
@@ -295,16 +298,16 @@ filter_write(
 		     f++)
 			add_destination(&w, i, NULL);
 	jump_for_side(&w, w.members, true, DESTINATIONS, NFT_PING_CHAIN);
-	jump(&w, base, NFT_TRANSIT_CHAIN);
+	jump(base, NFT_TRANSIT_CHAIN);
 	if (host_forwards(roles) && r->n > 0) {
 		add_networks(&w, false);
-		jump(&w, base, NFT_ADVERTISED_CHAIN);
+		jump(base, NFT_ADVERTISED_CHAIN);
 		add_networks(&w, true);
 		filter_own_addresses(
-		    &w, NFT_OWN_ADDRESS_CHAIN, NF_INET_PRE_ROUTING);
+		    &w, NFT_OWN_ADDRESS_CHAIN, HOOK_PREROUTING);
 		if (roles->nmapped > 0)
 			filter_own_addresses(
-			    &w, NFT_OWN_MAPPED_CHAIN, NF_INET_LOCAL_IN);
+			    &w, NFT_OWN_MAPPED_CHAIN, HOOK_INPUT);
 	}
-	jump(&w, base, NFT_NO_RULE_CHAIN);
+	jump(base, NFT_NO_RULE_CHAIN);
 }

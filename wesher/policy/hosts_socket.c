@@ -1,4 +1,4 @@
-/* wesher-priv's end of the socket to wesher-hosts, which may hang or die at any moment. */
+/* wesher-policy's end of the socket to wesher-hosts, which may hang or die at any moment. */
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /*
- * wesher-priv's answer to SIGHUP. Options are read only at the start, so it logs
+ * wesher-policy's answer to SIGHUP. Options are read only at the start, so it logs
  * which files have changed since then, and whether a restart would interrupt the
  * tunnels. The sandbox allows only stat(2): a file has changed if its inode, size
  * or time has.

@@ -1,5 +1,5 @@
 /*
- * The sockets to syslogd(8) and to the supervisor, which the command has made. The
+ * The socket to syslogd(8), which the command has made. The
  * sandbox allows send(2) and connect(2) but not syslog(3). If the other end is slow
  * or gone, the line is lost.
  */
@@ -10,16 +10,17 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "wesher/policy/policy.h"
 
 static struct sockaddr_un syslog_addr = {.sun_family = AF_UNIX};
-static int syslogfd = -1, notifyfd = -1;
+static int syslogfd = -1;
+static pid_t daemon_pid;
 
 void
-syslog_use(int fd, const char *path)
+syslog_use(int fd, const char *path, pid_t daemon)
 {
+	daemon_pid = daemon;
 	syslogfd = fd;
 	strlcpy(syslog_addr.sun_path, path, sizeof(syslog_addr.sun_path));
 }
@@ -36,7 +37,7 @@ syslog_send(enum log_level level, const char *tag, const char *line)
 	if (localtime_r(&now, &tm) != NULL)
 		strftime(when, sizeof(when), "%b %e %T", &tm);
 	n = snprintf(buf, sizeof(buf), "<%d>%s %s[%d]: %s",
-	    3 << 3 | severity[level], when, tag, getpid(), line);
+	    3 << 3 | severity[level], when, tag, daemon_pid, line);
 	if (n >= (int)sizeof(buf))
 		n = sizeof(buf) - 1;
 	if (send(syslogfd, buf, (size_t)n, MSG_NOSIGNAL) != -1 ||
@@ -46,31 +47,4 @@ syslog_send(enum log_level level, const char *tag, const char *line)
 	if (connect(syslogfd, (struct sockaddr *)&syslog_addr,
 		sizeof(syslog_addr)) == 0)
 		(void)send(syslogfd, buf, (size_t)n, MSG_NOSIGNAL);
-}
-
-void
-notify_use(int fd)
-{
-	notifyfd = fd;
-}
-
-void
-notify_send(const char *text)
-{
-	if (notifyfd != -1)
-		(void)send(
-		    notifyfd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT);
-}
-
-void
-notify_alive(unsigned members, unsigned alive, unsigned failed)
-{
-	char text[96];
-
-	log_tick(); /* the periodic ALIVE request serves as the log's timer */
-	snprintf(text, sizeof(text),
-	    "WATCHDOG=1\nSTATUS=%u members: %u alive, %u failed", members,
-	    alive, failed);
-	/* The members include this host: 0 means that nothing is known yet. */
-	notify_send(members == 0 ? "WATCHDOG=1" : text);
 }

@@ -1,10 +1,7 @@
 /*
- * The poll loop of wesher-priv, inside its sandbox. On exit the tunnels are
+ * The poll loop of wesher-policy, inside its sandbox. On exit the tunnels are
  * removed only if the host is leaving the mesh.
  */
-#include <sys/signalfd.h>
-#include <sys/wait.h>
-
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,11 +10,12 @@
 
 #include "wesher/policy/policy.h"
 
-enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_TABLE, P_WG, P_HOSTS, P_MAX };
+enum { P_BOUNDARY, P_LOG, P_NOTICES, P_RTNL, P_HOSTS, P_MAX };
 
 static struct logfwd logfwd;
 static struct awake awake;
-static bool removing, boundary_closed;
+static bool removing, boundary_closed, is_device_lost;
+static int child_status = -1; /* as from waitpid(2), once it has ended */
 static int64_t kill_at;
 /* Without notices of nftables, poll whenever the process is awake anyway. */
 static struct bucket table_polls = {.rate = 1, .burst = 1};
@@ -42,7 +40,7 @@ begin_shutdown(struct loop *l, int sig)
 		    (sig == SIGTERM && l->p->env.pol->keep_interface);
 
 	if (leaving(l)) { /* the second signal */
-		(void)kill(l->child, SIGKILL);
+		gossip_kill();
 		return;
 	}
 	log_info("%s: %s\tevent=ending",
@@ -50,7 +48,7 @@ begin_shutdown(struct loop *l, int sig)
 	    : sig == SIGTERM ? "SIGTERM"
 			     : "SIGUSR1",
 	    stop ? "ending, tunnels stay" : "leaving the mesh");
-	notify_send("STOPPING=1");
+	notify_stopping();
 	removing = !stop;
 	kill_at = l->p->env.now + PRIV_LEAVE_MAX * 1000;
 	dispatch_end(l->p, stop ? PRIV_STOP : PRIV_LEAVE);
@@ -63,7 +61,7 @@ detach(struct loop *l)
 	int r;
 
 	log_info("ready\tevent=ready");
-	notify_send("READY=1");
+	notify_ready();
 	if ((r = daemon_ready()) == 0)
 		return;
 	log_settings.dest = LOG_D_SINK;
@@ -74,45 +72,35 @@ detach(struct loop *l)
 }
 
 static void
-on_signal(struct loop *l)
+on_notice(struct loop *l, const struct notice *n)
 {
-	struct signalfd_siginfo si;
-
-	while (read(l->sigfd, &si, sizeof(si)) == (ssize_t)sizeof(si))
-		if (si.ssi_signo == SIGHUP)
-			daemon_hup();
-		else if (si.ssi_signo != SIGCHLD)
-			begin_shutdown(l, (int)si.ssi_signo);
-}
-
-/* Reap children. Returns true, and logs why, if the gossip process has
- * exited. */
-static bool
-reap(struct loop *l)
-{
-	int status;
-	pid_t pid;
-
-	while ((pid = waitpid(-1, &status, WNOHANG)) != l->child)
-		if (pid <= 0)
-			return false;
-	(void)logfwd_read(&logfwd, l->p->env.now);
-	daemon_log_child_exit(status, leaving(l),
-	    l->p->state == PS_START && !l->p->env.pol->foreground);
-	return true;
-}
-
-/* A userspace WireGuard sends nothing unasked: an event means that it ended. */
-static bool
-device_lost(const struct loop *l, struct pollfd *pf)
-{
-	if (pf->revents == 0)
-		return false;
-	pf->fd = -1;
-	if (!leaving(l))
+	if (n->type == NOTICE_SIGNAL && n->value == SIGHUP)
+		daemon_hup();
+	else if (n->type == NOTICE_SIGNAL)
+		begin_shutdown(l, n->value);
+	else if (n->type == NOTICE_GOSSIP_ENDED)
+		child_status = n->value;
+	else if (n->type == NOTICE_TABLE)
+		table_handle_events(l->p);
+	else if (!leaving(l)) {
 		log_errorx("%s: the userspace WireGuard has ended\tevent=lost",
 		    l->p->env.pol->interface);
-	return !leaving(l);
+		is_device_lost = true;
+	}
+}
+
+/* One batch at a time, so that a firewall that keeps changing cannot starve the rest. */
+static void
+read_notices(struct loop *l)
+{
+	struct notice v[16];
+	const ssize_t len = read(l->noticefd, v, sizeof(v));
+	ssize_t i;
+
+	if (len == 0)
+		daemon_lost_priv();
+	for (i = 0; i < len / (ssize_t)sizeof(v[0]); i++)
+		on_notice(l, &v[i]);
 }
 
 static void
@@ -142,30 +130,29 @@ serve(struct loop *l, struct pollfd *pf)
 
 	if (pf[P_LOG].revents && !logfwd_read(&logfwd, p->env.now))
 		pf[P_LOG].fd = -1;
-	if (pf[P_SIGNAL].revents)
-		on_signal(l);
-	if (pf[P_TABLE].revents ||
-	    (pf[P_TABLE].fd == -1 && bucket_take(&table_polls, p->env.now)))
+	if (pf[P_NOTICES].revents)
+		read_notices(l);
+	if (!p->table.is_watched && bucket_take(&table_polls, p->env.now))
 		table_handle_events(p);
 	if (pf[P_RTNL].revents)
 		on_rtnl_events(p);
 	if (pf[P_HOSTS].revents)
 		names_read_answer(p);
 	if (!boundary_closed &&
-	    (device_lost(l, &pf[P_WG]) ||
+	    (is_device_lost ||
 		((pf[P_BOUNDARY].revents & ~POLLOUT) &&
 		    (dispatch_events(p) & POLLIN) && dispatch_read(p) == -1) ||
 		dispatch_write(p) == -1 || timers_run(p) == -1)) {
 		boundary_closed = true;
 		/* During shutdown a closed socket is expected. */
 		if (!leaving(l))
-			(void)kill(l->child, SIGKILL);
+			gossip_kill();
 	}
 	/* READY and later requests may be read in one round. */
 	if (was == PS_START && p->state != PS_START && !leaving(l))
 		detach(l);
 	if (leaving(l) && p->env.now >= kill_at)
-		(void)kill(l->child, SIGKILL);
+		gossip_kill();
 }
 
 int
@@ -175,10 +162,8 @@ loop_run(struct loop *l)
 	struct pollfd pf[P_MAX] = {
 	    [P_BOUNDARY] = {.fd = p->boundary},
 	    [P_LOG] = {.fd = l->logfd, .events = POLLIN},
-	    [P_SIGNAL] = {.fd = l->sigfd, .events = POLLIN},
+	    [P_NOTICES] = {.fd = l->noticefd, .events = POLLIN},
 	    [P_RTNL] = {.fd = rtnl_event_fd(), .events = POLLIN},
-	    [P_TABLE] = {.fd = nftables_event_fd(), .events = POLLIN},
-	    [P_WG] = {.fd = wg_event_fd(), .events = POLLIN},
 	    [P_HOSTS] = {.events = POLLIN},
 	};
 	const bool chatty = log_settings.level == LOG_L_DEBUG;
@@ -186,7 +171,7 @@ loop_run(struct loop *l)
 	logfwd_init(&logfwd, l->logfd, chatty ? 1000 : 50, chatty ? 1000 : 200);
 	loop_clock(p);
 	p->heard_at = p->sent = p->env.now;
-	for (;;) {
+	while (child_status == -1) {
 		const int wait = schedule_wait(p);
 
 		awake.due = (p->env.now + wait) * US_PER_MS;
@@ -198,9 +183,10 @@ loop_run(struct loop *l)
 			fatal("poll");
 		loop_clock(p);
 		serve(l, pf);
-		if (reap(l))
-			break;
 	}
+	(void)logfwd_read(&logfwd, p->env.now);
+	daemon_log_child_exit(child_status, leaving(l),
+	    p->state == PS_START && !p->env.pol->foreground);
 	if (removing)
 		(void)setup_unlink(p->env.pol);
 	(void)names_end(p, removing);

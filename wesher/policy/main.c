@@ -1,14 +1,11 @@
 /*
- * wesher-priv, the process that keeps CAP_NET_ADMIN: see wesher-priv(8). This file
- * finishes the start that the command has begun (wesher/launch). The process
- * reads no packet from the network, but it checks the names, keys and signatures
- * of members in records of fixed size. It never has the cluster key.
+ * wesher-policy: see wesher-priv(8). This file finishes the start that the command has
+ * begun (wesher/command/launch). The process has no capability and no key. It reads no
+ * packet from the network, but it checks the names, keys and signatures of members in
+ * records of fixed size.
  */
-#include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -16,13 +13,15 @@
 
 #include <sodium.h>
 
+#include "common/nft/nft.h"
 #include "common/sandbox/sandbox.h"
-#include "priv/priv.h"
 #include "wesher/policy/policy.h"
+#include "wesher/policy/remote/remote.h"
 
 static struct handover given;
 static struct priv priv;
 static struct wgkey wgkey;
+static const struct call_hello *hello;
 static bool serving;
 
 /* For --remove: delete the interface, routes, rules and /etc/hosts entries. */
@@ -33,70 +32,38 @@ remove_all(struct priv *p)
 
 	if ((err = rtnl_open(p->env.pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
-	(void)nftables_open(p->env.pol->interface, false);
 	err = setup_unlink(p->env.pol);
 	return names_end(p, true) == 0 && err == 0 ? 0 : 1;
 }
 
-/* After a failed start, release the ports before this process exits. */
+/* After a failed start, remove the interface of a userspace WireGuard. */
 static void
 undo_start(void)
 {
-	if (!serving && kill(given.child, SIGKILL) == 0)
-		(void)waitpid(given.child, NULL, 0);
-	if (!serving && given.made_link && rtnl_open(given.pol.interface) == 0)
+	if (!serving && given.made_link)
 		(void)rtnl_link_delete(given.pol.interface);
-}
-
-/* Only root can write the struct, and the command has checked the options in it. */
-static const uint8_t *
-read_handover(void)
-{
-	static const uint8_t zeros[PSK_LEN];
-	size_t i, len = (size_t)lseek(HANDOVER_FD_STRUCT, 0, SEEK_END);
-	const uint8_t *file = mmap(
-	    NULL, len, PROT_READ, MAP_PRIVATE, HANDOVER_FD_STRUCT, 0);
-
-	(void)mlock(given.psk, PSK_LEN);
-	/* Skip the zeros, so that the pages of unused options take no memory. */
-	if (file != MAP_FAILED && len >= sizeof(given))
-		for (i = 0; i < sizeof(given); i++)
-			if (file[i] != 0)
-				((uint8_t *)&given)[i] = file[i];
-	if (given.version != HANDOVER_VERSION || given.size != sizeof(given))
-		fatalx("--start: invalid version; " HANDOVER_ADVICE);
-	/* Wipe the PSK in the file, whose mapping could be swapped out. */
-	if (pwrite(HANDOVER_FD_STRUCT, zeros, PSK_LEN,
-		offsetof(struct handover, psk)) != PSK_LEN)
-		fatal("--start");
-	/* Free the file's copy of the struct; only the parts after it are used. */
-	(void)fallocate(HANDOVER_FD_STRUCT,
-	    FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, sizeof(given));
-	close(HANDOVER_FD_STRUCT);
-	return file;
 }
 
 /* Pass the inherited options and descriptors to the modules that use them. */
 static void
 take_over(void)
 {
-	const uint8_t *file = read_handover();
+	const uint8_t *file = handover_read(&given);
 	const struct policy *pol = priv.env.pol = &given.pol;
 	const uint32_t *at = given.at;
 	int i;
 
+	if (file == NULL)
+		fatalx(POLICY_PROGRAM ": invalid version; " HANDOVER_ADVICE);
 	for (i = HANDOVER_SIGNED_RULES; i <= HANDOVER_LOCAL_RULES; i++)
 		(void)rules_parse(
 		    &priv.env.rules[i], file + at[i], at[i + 1] - at[i]);
-	priv.table = (struct table){file + at[i], file + at[i + 1],
-	    at[i + 1] - at[i], .nrules = at[i + 2] - at[i + 1]};
+	priv.table.has_forwarding_chains = given.has_forwarding_chains;
 	priv.access.fd = HANDOVER_FD_RULES;
 	priv.access.file_slot = given.free_slot;
-	wg_psk_secret = check_is_zero(given.psk, PSK_LEN) ? NULL : given.psk;
-	wg_own_key = wgkey.pub;
-	uapi_use(handover_fd(&given, HANDOVER_FD_UAPI));
 	hosts_use(handover_fd(&given, HANDOVER_FD_HOSTS), HANDOVER_FD_NAMES);
 	log_settings.dest = pol->foreground ? LOG_D_STDERR : LOG_D_PLAIN;
+	/* Log filters know the daemon by the name of its main process. */
 	log_settings.tag = pol->foreground ? "wesher-priv" : "wesher";
 	log_settings.level = (enum log_level)pol->log_level;
 	/* The command passes this variable only if it describes standard error. */
@@ -105,8 +72,8 @@ take_over(void)
 	log_settings.never_blocks = true;
 	daemon_use(handover_fd(&given, HANDOVER_FD_FRONT),
 	    pol->foreground ? -1 : HANDOVER_FD_NULL);
-	syslog_use(handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET);
-	notify_use(handover_fd(&given, HANDOVER_FD_NOTIFY));
+	syslog_use(
+	    handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET, getppid());
 	resolv_use(handover_fd(&given, HANDOVER_FD_RESOLV),
 	    handover_fd(&given, HANDOVER_FD_RESOLV_FILE));
 }
@@ -118,9 +85,8 @@ start_routes_and_table(struct priv *p, bool created)
 {
 	const struct policy *pol = p->env.pol;
 	const bool filters = policy_filters(&p->env);
-	const bool has_table = filters || p->table.nroutes > 0;
-	int n,
-	    err = nftables_open(pol->interface, has_table || pol->admins.n > 0);
+	const bool has_table = filters || p->table.has_forwarding_chains;
+	int n, err = hello->nftables_error;
 	const bool filtered = nftables_counter(NFT_BLOCKED, &p->table.blocked);
 
 	if (pol->ranges.n > 0 || filters || policy_is_dual_stack(&p->env)) {
@@ -158,11 +124,15 @@ start_priv(struct priv *p, const struct policy *pol)
 	p->net_notices = p->rule_notices;
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
+	p->is_userspace = hello->is_userspace;
+	p->table.is_watched = hello->watches_table;
+	memcpy(wgkey.pub, hello->pubkey, WG_KEY_LEN);
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	p->net_at = 1;
 	loop_clock(p);
 	if ((err = rtnl_open(pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
+	rtnl_event_ignore(hello->netlink_port);
 	if (setup_link(pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
 		fatalx("%s: %s", pol->interface, why);
 	created |= given.made_link;
@@ -177,7 +147,6 @@ read_files(struct priv *p, const struct policy *pol)
 {
 	int err;
 
-	setup_key(&wgkey, HANDOVER_FD_KEY);
 	if (pol->admins.n > 0 &&
 	    ((err = expelled_load(&p->env.expelled, HANDOVER_FD_EXPELLED)) !=
 		    0 ||
@@ -207,10 +176,8 @@ enter_sandbox(struct priv *p)
 static int
 run(struct priv *p, const struct policy *pol)
 {
-	struct loop l = {.p = p,
-	    .child = given.child,
-	    .logfd = HANDOVER_FD_LOG,
-	    .sigfd = HANDOVER_FD_SIGNALS};
+	struct loop l = {
+	    .p = p, .logfd = HANDOVER_FD_LOG, .noticefd = HANDOVER_FD_NOTICES};
 	bool created;
 	int status;
 
@@ -232,18 +199,17 @@ run(struct priv *p, const struct policy *pol)
 }
 
 int
-main(int argc, char *argv[])
+main(void)
 {
 	if (runas_elevated())
 		fatalx("set-user-ID and file capabilities are refused: run "
 		       "wesher as root");
-	if (argc < 1 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1)
+	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1)
 		return 1;
-	if (argc != 4 || strcmp(argv[3], "--start") != 0)
-		forward_to_command(argv);
 	take_over();
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium");
-	/* --remove has no child. A pid below 2 must never reach kill(2). */
-	return given.child < 2 ? remove_all(&priv) : run(&priv, &given.pol);
+	hello = remote_open(HANDOVER_FD_CALLS, daemon_lost_priv);
+	/* --remove has no gossip process. */
+	return given.child == 0 ? remove_all(&priv) : run(&priv, &given.pol);
 }

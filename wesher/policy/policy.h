@@ -8,18 +8,19 @@
 #include <stdint.h>
 
 #include "common/boundary/boundary.h"
+#include "common/calls/calls.h"
 #include "common/log.h"
 #include "common/signed/signed.h"
 #include "common/sys/sys.h"
 #include "common/values/values.h"
-#include "priv/kernel/kernel.h"
+#include "wesher/policy/rtnl/rtnl.h"
 
 /*
- * wesher-priv, the privileged process: see wesher-priv(8). Each section declares what
+ * wesher-policy, which checks all that the gossip process asks for, and decides what
+ * wesher-priv writes to the kernel: see wesher-priv(8). Each section declares what
  * one file exports, and a file calls only the files of earlier sections. Times are in
  * ms on the clock of env.now, unless they are said to be seconds since 1970.
  */
-struct nft;
 
 /* daemon.c */
 
@@ -35,6 +36,9 @@ int daemon_ready(void);
 /* Log how the gossip process ended. wanted: it was told to end. explained: it
  * has printed its own reason for status 1 on the terminal. */
 void daemon_log_child_exit(int status, bool wanted, bool explained);
+
+/* Log that wesher-priv has ended, and exit. */
+_Noreturn void daemon_lost_priv(void);
 
 /* hup.c */
 
@@ -69,7 +73,7 @@ expelled_add(struct expelled *x, const char *name, size_t len, uint32_t time);
 
 /* hosts_socket.c */
 
-/* wesher-priv's connection to wesher-hosts. Functions return 0 or -errno, and -EPIPE once
+/* wesher-policy's connection to wesher-hosts. Functions return 0 or -errno, and -EPIPE once
  * that process has ended. */
 
 /* Set the socket to wesher-hosts, and the memfd that holds the rows. */
@@ -108,15 +112,10 @@ void logfwd_bytes(struct logfwd *l, const char *p, size_t n, int64_t now);
 
 /* logsock.c */
 
-/* Set the socket and path of syslogd(8). Pass syslog_send() to log_sink(). */
-void syslog_use(int fd, const char *path);
+/* Set the socket and path of syslogd(8). Lines bear the daemon's pid. Pass syslog_send()
+ * to log_sink(). */
+void syslog_use(int fd, const char *path, pid_t daemon);
 void syslog_send(enum log_level level, const char *tag, const char *line);
-
-/* Set the socket for sd_notify(3) messages; -1: there is no supervisor. */
-void notify_use(int fd);
-void notify_send(const char *text);
-/* Reset the supervisor's watchdog, and set the status line to these counts. */
-void notify_alive(unsigned members, unsigned alive, unsigned failed);
 
 /* resolv.c */
 
@@ -377,16 +376,13 @@ policy_unreachable_bits(const struct policy_env *e, const struct ipaddr *a);
 
 /* struct priv and its parts: the process state that the functions below use. */
 
-/* The WireGuard key pair and listen port. priv is protected except during
- * use. */
+/* The WireGuard public key and listen port. */
 struct wgkey {
-	uint8_t *priv;
 	uint8_t pub[WG_KEY_LEN];
 	uint16_t port; /* the listen port to set; 0: not known yet */
 	uint16_t asked; /* the requested port, even if it was in use */
 	uint16_t listening; /* the port that was last set, or 0 */
 	bool may_move_port; /* behind NAT, a busy port may be replaced */
-	int fd; /* the key file; -1 after the one rekey allowed per run */
 	bool was_set; /* the last setup_link() set the key or the port */
 };
 
@@ -402,7 +398,7 @@ struct pend {
 	bool route; /* a route to the peer must be added */
 };
 
-#define BATCH 512
+#define BATCH CALL_BATCH
 /* Queue entries that apply_reserve() guarantees. The worst case is a PEER_SET
  * that replaces two devices of other members and takes over a prefix. */
 #define BATCH_STEP_MAX 12
@@ -418,9 +414,8 @@ struct batch {
 
 /* The nftables table. */
 struct table {
-	/* Prebuilt netlink messages: the forwarding and the filter chains. */
-	const void *routes, *rules;
-	size_t nroutes, nrules;
+	bool has_forwarding_chains; /* the command has written some */
+	bool is_watched; /* wesher-priv sends NOTICE_TABLE */
 	int64_t held_since; /* since when the inherited table is kept; or 0 */
 	int64_t at; /* when the next deferred load or retry is due; or 0 */
 	uint64_t blocked; /* dropped packets, as last read from the kernel */
@@ -472,6 +467,7 @@ struct priv {
 	enum priv_state state;
 	int boundary; /* the socket to the gossip process */
 	struct wgkey *wgkey;
+	bool is_userspace; /* WireGuard runs in user space */
 	uid_t user; /* uid of the gossip process */
 	char name[NAME_MAX_LEN + 1]; /* the kernel's host name */
 
@@ -583,9 +579,13 @@ void subnets_fill_net(struct priv *p, struct priv_net *n);
 
 /* filter.c */
 
-/* Append the nftables chains that enforce r. `base` names their base chain. */
-void filter_write(
-    struct nft *n, struct priv *p, const struct rules *r, const char *base);
+/* Add the steps for a chain, and for a rule that has the matches of s. target is NULL
+ * unless the verdict is STEP_JUMP. */
+void filter_add_chain(const char *name, enum step_hook hook);
+void filter_add_rule(const char *chain, struct table_step s,
+    enum step_verdict verdict, const char *target);
+/* Add the chains that enforce r. `base` names their base chain. */
+void filter_write(struct priv *p, const struct rules *r, const char *base);
 
 /* table.c */
 
@@ -669,11 +669,6 @@ void routing_clear(void);
 
 /* setup.c */
 
-/* Read the private key from fd, and keep fd for a rekey. Errors are fatal. */
-void setup_key(struct wgkey *k, int fd);
-/* Generate a private key, save it and set it on the interface. 0 or -errno. */
-int setup_rekey(struct wgkey *k, unsigned ifindex);
-
 /*
  * Make or adopt the interface and bring it up. Key and port are set only if
  * they differ; with may_move_port, a port that is in use is replaced. Each repair
@@ -731,9 +726,8 @@ int timers_run(struct priv *p);
 
 struct loop {
 	struct priv *p;
-	pid_t child;
 	int logfd; /* the log pipe */
-	int sigfd; /* signalfd(2) */
+	int noticefd; /* the pipe from wesher-priv */
 };
 
 /* Set env.now and env.wall. */

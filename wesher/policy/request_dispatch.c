@@ -11,6 +11,7 @@
 
 #include <sodium.h>
 
+#include "common/nft/nft.h"
 #include "wesher/policy/policy.h"
 
 /* A request, and its answer. */
@@ -169,6 +170,7 @@ static int
 do_alive(struct priv *p, struct request *q)
 {
 	(void)p;
+	log_tick(); /* the periodic ALIVE request serves as the log's timer */
 	notify_alive(
 	    q->m->alive.members, q->m->alive.alive, q->m->alive.failed);
 	return 0;
@@ -262,7 +264,7 @@ do_vacant(struct priv *p, struct request *q)
 static int
 do_rekey(struct priv *p, struct request *q)
 {
-	int err = setup_rekey(p->wgkey, p->env.ifindex);
+	int err = key_replace(p->env.ifindex, p->wgkey->port, p->wgkey->pub);
 
 	if (err != 0)
 		return err;

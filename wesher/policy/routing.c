@@ -271,11 +271,13 @@ add_overlay_ipv6_rules(const struct policy_env *e, struct rtnl_rules *w)
 	if (!e->pol->ranges.is_gateway || rtnl_forwards(16, 0))
 		return;
 	w->always_install = true;
-	w->rule[w->n++] = (struct rtnl_rule){
-	    .table = RTNL_EXIT_TABLE, .from = self};
-	w->rule[w->n++] = (struct rtnl_rule){.table = RT_TABLE_MAIN,
-	    .from = self,
-	    .min_bits = RTNL_NETWORK_BITS};
+	if (policy_own_addr(e)->len != 0) {
+		w->rule[w->n++] = (struct rtnl_rule){
+		    .table = RTNL_EXIT_TABLE, .from = self};
+		w->rule[w->n++] = (struct rtnl_rule){.table = RT_TABLE_MAIN,
+		    .from = self,
+		    .min_bits = RTNL_NETWORK_BITS};
+	}
 	w->rule[w->n++] = (struct rtnl_rule){.from = members, .refuse = true};
 }
 

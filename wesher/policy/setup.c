@@ -1,59 +1,10 @@
-/* The WireGuard key and the interface: how they are made, adopted and removed. */
+/* The interface: how it is made, adopted and removed. */
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
-
-#include <sodium.h>
 
 #include "wesher/policy/policy.h"
 
 static bool opened; /* wg_open() has succeeded and is not repeated */
-
-void
-setup_key(struct wgkey *k, int fd)
-{
-	char text[WGKEY_TEXT_LEN - 1];
-
-	k->fd = fd;
-	if ((k->priv = sodium_malloc(WG_KEY_LEN)) == NULL)
-		fatal("locked memory");
-	/* priv_files_key() has checked the text. */
-	if (pread(fd, text, sizeof(text), 0) != sizeof(text) ||
-	    sodium_base642bin(k->priv, WG_KEY_LEN, text, sizeof(text), NULL,
-		NULL, NULL, BASE64) != 0 ||
-	    crypto_scalarmult_base(k->pub, k->priv) != 0 ||
-	    sodium_mprotect_noaccess(k->priv) != 0)
-		fatalx("cannot read the WireGuard key");
-	sodium_memzero(text, sizeof(text));
-	sodium_stackzero(WG_STACK_WIPED);
-}
-
-int
-setup_rekey(struct wgkey *k, unsigned ifindex)
-{
-	uint8_t key[WG_KEY_LEN];
-	char text[WGKEY_TEXT_LEN];
-	int err;
-
-	if (k->fd == -1)
-		return -EBUSY;
-	wgkey_make(key);
-	wgkey_text(key, text);
-	if ((err = file_patch(k->fd, text, sizeof(text), 0)) == 0) {
-		(void)sodium_mprotect_readwrite(k->priv);
-		memcpy(k->priv, key, WG_KEY_LEN);
-		(void)crypto_scalarmult_base(k->pub, k->priv);
-		/* If this fails, the next repair() sets the key. */
-		(void)wg_device_set(ifindex, k->priv, k->port);
-		(void)sodium_mprotect_noaccess(k->priv);
-		close(k->fd);
-		k->fd = -1;
-	}
-	sodium_memzero(key, sizeof(key));
-	sodium_memzero(text, sizeof(text));
-	sodium_stackzero(WG_STACK_WIPED);
-	return err;
-}
 
 /* The ports that are tried behind NAT, beginning with priv_nat_port(). They are
  * far apart, because other programs take whole ranges of ports. */
@@ -90,11 +41,8 @@ link_up(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l)
 {
 	int err = 0;
 
-	if (k->was_set) {
-		(void)sodium_mprotect_readonly(k->priv);
-		err = wg_device_set(l->ifindex, k->priv, k->port);
-		(void)sodium_mprotect_noaccess(k->priv);
-	}
+	if (k->was_set)
+		err = key_set(l->ifindex, k->port);
 	if (err == 0 && (!l->up || (pol->mtu != 0 && l->mtu != pol->mtu)))
 		err = rtnl_link_up(l->ifindex, pol->mtu);
 	return err;

@@ -1,14 +1,12 @@
 /*
  * What the nftables table of this mesh contains: wesher-priv(8), The table. The command
  * has written the chains that follow from the options. Nothing of the gossip process
- * reaches the table but what wesher-priv has checked: addresses, a port and signed rules.
+ * reaches the table but what this process has checked: addresses, a port and signed rules.
  *
  * A host that has access rules, or knows of them, is never left unfiltered: it enforces
  * them, or else it is default deny, or else it has no tunnels.
  */
 #include <sys/param.h>
-
-#include <netinet/ip6.h>
 
 #include <errno.h>
 #include <string.h>
@@ -25,20 +23,19 @@
 /* Exit node kill switch: accept WireGuard's packets by port, as they have no
  * uid. Drop packets from the overlay address, which belong in the tunnel. */
 static void
-write_kill_switch(struct nft *n, const struct table_input *in)
+write_kill_switch(const struct table_input *in)
 {
+	struct table_step from_self = {.addr.net = {in->self, 32}};
 	size_t i;
 
-	for (i = 0; i < 2; i++) {
-		nft_rule(n, NFT_OWN_CHAIN);
-		nft_match_port(n, IPPROTO_UDP, false,
-		    (struct port_range){in->ports[i], in->ports[i]});
-		nft_verdict(n, NF_ACCEPT, NULL);
-	}
-	nft_rule(n, NFT_OWN_CHAIN);
-	nft_load_addr(n, 4, false);
-	nft_cmp(n, NFT_CMP_EQ, in->self.b, 4);
-	nft_verdict(n, NF_DROP, NULL);
+	filter_add_chain(NFT_OWN_CHAIN, HOOK_NONE);
+	for (i = 0; i < 2; i++)
+		filter_add_rule(NFT_OWN_CHAIN,
+		    (struct table_step){.proto = IPPROTO_UDP,
+			.ports = {in->ports[i], in->ports[i]}},
+		    STEP_ACCEPT, NULL);
+	from_self.addr.net.ip.len = 4; /* 0.0.0.0 while it is not known */
+	filter_add_rule(NFT_OWN_CHAIN, from_self, STEP_DROP, NULL);
 }
 
 /* A LAN has public IPv6 addresses too, which an exit node must not open. DHCPv6 assigns
@@ -53,56 +50,49 @@ list_ipv6_lans(const struct rtnl_host *h, struct table_input *in)
 	for (o = h->own; o < h->own + h->nown; o++)
 		if (ipnet_contains(&global_unicast, &o->net.ip)) {
 			lan = &in->lans[in->nlans++];
-			lan->bits = (uint8_t)MAX(8, MIN(o->net.bits, 64));
+			lan->ip.len = 16;
+			lan->bits =
+			    (uint8_t)(MAX(8, MIN(o->net.bits, 64)) / 8 * 8);
 			memcpy(lan->ip.b, o->net.ip.b, lan->bits / 8);
 		}
 }
 
 static void
-write_exit_ipv6(struct nft *n, const struct table_input *in)
+write_exit_ipv6(const struct table_input *in)
 {
 	const struct ipnet *lan;
 
-	for (lan = in->lans; lan < in->lans + in->nlans; lan++) {
-		nft_rule(n, NFT_EXIT_IPV6_CHAIN);
-		nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER,
-		    offsetof(struct ip6_hdr, ip6_dst), lan->bits / 8);
-		nft_cmp(n, NFT_CMP_EQ, lan->ip.b, lan->bits / 8);
-		nft_verdict(n, NFT_RETURN, NULL);
-	}
-	nft_rule(n, NFT_EXIT_IPV6_CHAIN);
-	nft_verdict(n, in->knows_lans ? NF_ACCEPT : NF_DROP, NULL);
+	filter_add_chain(NFT_EXIT_IPV6_CHAIN, HOOK_NONE);
+	for (lan = in->lans; lan < in->lans + in->nlans; lan++)
+		filter_add_rule(NFT_EXIT_IPV6_CHAIN,
+		    (struct table_step){.addr = {*lan, .is_destination = true}},
+		    STEP_RETURN, NULL);
+	filter_add_rule(NFT_EXIT_IPV6_CHAIN, (struct table_step){0},
+	    in->knows_lans ? STEP_ACCEPT : STEP_DROP, NULL);
 }
 
-static void
-write_table(struct nft *n, void *arg)
+static int
+write_table(struct priv *p, bool falls_back)
 {
 	static const struct rules none;
-	struct priv *p = arg;
 	const struct rules *r = p->env.rules;
-	const bool denies = p->table.falls_back || policy_awaits_rules(&p->env);
+	const bool denies = falls_back || policy_awaits_rules(&p->env);
 
 	/* A leftover drop counter would make the next start assume a filter. */
-	if (p->table.has_filter && !policy_filters(&p->env)) {
-		nft_message(n, NFT_MSG_DELTABLE, 0);
-		nft_message(n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
-	}
-	if (p->env.pol->ranges.is_exit_node) {
-		nft_chain(n, NFT_EXIT_IPV6_CHAIN, NULL, 0, 0);
-		write_exit_ipv6(n, &p->table.input);
-	}
-	if (p->env.pol->ranges.uses_exit_node) {
-		nft_chain(n, NFT_OWN_CHAIN, NULL, 0, 0);
-		write_kill_switch(n, &p->table.input);
-	}
-	nft_append(n, p->table.routes, p->table.nroutes);
-	n->set = NFT_FIXED_SETS_MAX;
+	if (p->table.has_filter && !policy_filters(&p->env))
+		steps_add(&(struct table_step){.kind = STEP_RECREATE});
+	if (p->env.pol->ranges.is_exit_node)
+		write_exit_ipv6(&p->table.input);
+	if (p->env.pol->ranges.uses_exit_node)
+		write_kill_switch(&p->table.input);
+	steps_add(&(struct table_step){.kind = STEP_FORWARDING_CHAINS});
 	if (policy_filters(&p->env))
-		nft_append(n, p->table.rules, p->table.nrules);
+		steps_add(&(struct table_step){.kind = STEP_FILTER_CHAINS});
 	if (denies || r[RULES_SIGNED].head != NULL)
-		filter_write(n, p, denies ? &none : &r[RULES_SIGNED], "signed");
+		filter_write(p, denies ? &none : &r[RULES_SIGNED], "signed");
 	if (!denies && r[RULES_LOCAL].head != NULL)
-		filter_write(n, p, &r[RULES_LOCAL], "local");
+		filter_write(p, &r[RULES_LOCAL], "local");
+	return steps_load();
 }
 
 /* Does the kernel lack nftables? Other errors may be temporary, such as
@@ -143,12 +133,11 @@ table_try_load(struct priv *p, bool falls_back)
 	int err = 0;
 
 	t->falls_back = falls_back;
-	if (t->nroutes > 0 || filters)
-		err = nftables_load(write_table, p);
+	if (t->has_forwarding_chains || filters)
+		err = write_table(p, falls_back);
 	else if (t->has_filter &&
 		 ((err = nftables_delete()) == -EPERM || err == -ENOENT))
 		err = 0; /* another program owns the table, or has deleted it */
-	heap_trim(); /* The batch is by far the largest allocation. */
 	if (err == -EMSGSIZE && err != t->error)
 		log_warnx("the access rules are too large to load: in a "
 			  "container, set net.core.wmem_max=16777216 on its "
@@ -217,7 +206,7 @@ table_handle_events(struct priv *p)
 	if (!nftables_event_drain())
 		return;
 	/* A saved ruleset can bring back a table, or only its access rules. */
-	if (p->table.nroutes == 0 && !policy_filters(&p->env)) {
+	if (!p->table.has_forwarding_chains && !policy_filters(&p->env)) {
 		if (p->state != PS_START && nftables_delete() == 0)
 			log_warnx("deleted an old nftables table that a "
 				  "firewall has restored\tevent=repaired");

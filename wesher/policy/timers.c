@@ -1,5 +1,5 @@
 /*
- * The work that wesher-priv does when schedule.c has found it due: reading the network
+ * The work that wesher-policy does when schedule.c has found it due: reading the network
  * of the host, repairs, /etc/hosts, and the watchdog for the gossip process.
  */
 #include <string.h>

@@ -269,7 +269,7 @@ test_status(void **state)
 	assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 }
 
-/* wesher-priv does not answer: after a second the client gets what is known. */
+/* wesher-policy does not answer: after a second the client gets what is known. */
 static void
 test_status_without_counters(void **state)
 {

@@ -522,7 +522,7 @@ counters_are_awaited(void **state)
 	assert_int_equal(w.refreshes, 1);
 }
 
-/* wesher-priv does not answer: after a second the client gets what is known. */
+/* wesher-policy does not answer: after a second the client gets what is known. */
 static void
 without_counters(void **state)
 {

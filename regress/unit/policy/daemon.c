@@ -155,7 +155,8 @@ test_hup(void **state)
 {
 	static struct handover h = {
 	    .pol = {.interface = "wgt", .keep_interface = true}};
-	const struct launch l = {.priv = "/bin/sh", .gossip = "/bin/sh"};
+	const struct launch l = {
+	    .priv = "/bin/sh", .policy = "/bin/sh", .gossip = "/bin/sh"};
 	char want[256];
 
 	(void)state;

@@ -1,5 +1,5 @@
 /*
- * wesher-priv when netlink fails or memory runs out. Each kernel call of a
+ * wesher-policy when netlink fails or memory runs out. Each kernel call of a
  * whole life fails in turn, or is done while its answer is lost, and each
  * allocation fails. A child that repeats refused requests, as
  * wesher/gossip/peers/peer_request.c does, and the repair must reach the wanted state.
@@ -28,7 +28,7 @@
 #define ROW   12 /* calls that fail in a row */
 
 static struct policy pol;
-static struct wgkey wgkey = {.fd = -1};
+static struct wgkey wgkey;
 static struct priv *p;
 static int peer_end;
 static const char *what; /* the fault of this run */
@@ -391,9 +391,7 @@ main(void)
 	pol.mtu = 1420;
 	if (ipnet_parse("10.0.0.0/8", &pol.overlay) != 0)
 		return 1;
-	wgkey.priv = sodium_malloc(WG_KEY_LEN);
-	memset(wgkey.priv, 0x40, WG_KEY_LEN);
-	crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	(void)fk_load_key(0x40, wgkey.pub);
 	/* Do not print the lines about failures. */
 	log_init(LOG_D_SINK, LOG_L_DEBUG, "test", -1);
 	return cmocka_run_group_tests_name("priv_faults", tests, NULL, NULL);

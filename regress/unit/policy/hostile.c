@@ -1,5 +1,5 @@
 /*
- * A hostile gossip process against wesher-priv above a kernel of arrays. It
+ * A hostile gossip process against wesher-policy above a kernel of arrays. It
  * sends WESHER_TEST_REQUESTS records (100,000), most of them well-formed, in
  * any order and state, with restarts in between. It also sends each message
  * type in every size and with every byte changed. After each step the kernel
@@ -26,7 +26,7 @@ static uint8_t secret[WG_KEY_LEN];
 static bool failed; /* a kernel call failed and was not repaired yet */
 static bool any_name; /* allow names that h does not know */
 
-/* Start wesher-priv above the kernel as it is. */
+/* Start wesher-policy above the kernel as it is. */
 static void
 begin(void)
 {

@@ -1,5 +1,5 @@
 /*
- * Log lines of the gossip process: what wesher-priv logs for the bytes that a
+ * Log lines of the gossip process: what wesher-policy logs for the bytes that a
  * hostile writer sends through the pipe. Also syslog across a restart of the
  * logger.
  */
@@ -151,7 +151,7 @@ test_rate(void **state)
 	    got[1].line, "1750 lines of the gossip process were dropped");
 }
 
-/* The gossip process may have a more detailed log level than wesher-priv. */
+/* The gossip process may have a more detailed log level than wesher-policy. */
 static void
 test_more_detailed_level(void **state)
 {
@@ -164,7 +164,7 @@ test_more_detailed_level(void **state)
 	assert_int_equal(got[0].level, LOG_L_DEBUG);
 	assert_string_equal(got[0].line, "d");
 	assert_string_equal(got[1].line, "i");
-	/* wesher-priv's own level has not changed. */
+	/* wesher-policy's own level has not changed. */
 	log_info("nobody wants it");
 	assert_int_equal(ngot, 3);
 	for (i = 0; i < 1000; i++)
@@ -213,7 +213,7 @@ test_syslog(void **state)
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof(path), "%s/log", dir);
 	fd = listener(path);
-	syslog_use(background_syslog(), path);
+	syslog_use(background_syslog(), path, getpid());
 	syslog_send(LOG_L_WARN, "wesher", "hello");
 	n = recv(fd, buf, sizeof(buf) - 1, 0);
 	assert_true(n > 0);

@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "priv/priv.h"
 #include "wesher/policy/policy.h"
 #include "wesher/command/launch/launch_int.h"
 
@@ -60,7 +61,7 @@ test_syslog(void **state)
 	int fd;
 
 	(void)state;
-	syslog_use(background_syslog(), path); /* no logger yet */
+	syslog_use(background_syslog(), path, getpid()); /* no logger yet */
 	syslog_send(LOG_L_WARN, "wesher", "lost");
 	fd = listener(path);
 	syslog_send(LOG_L_WARN, "wesher", "one");
@@ -94,12 +95,23 @@ test_syslog_full(void **state)
 	int fd = listener(path), i;
 
 	(void)state;
-	syslog_use(background_syslog(), path);
+	syslog_use(background_syslog(), path, getpid());
 	for (i = 0; i < 2000; i++)
 		syslog_send(LOG_L_INFO, "wesher", "more and more");
 	assert_memory_equal(next(fd), "<30>", 4);
 	close(fd);
 	unlink(path);
+}
+
+static void
+supervise(const char *name)
+{
+	const int fd = background_notify(name);
+
+	assert_int_equal(dup2(fd, HANDOVER_FD_NOTIFY), HANDOVER_FD_NOTIFY);
+	close(fd);
+	notify_use(
+	    &(struct handover){.given = UINT64_C(1) << HANDOVER_FD_NOTIFY});
 }
 
 static void
@@ -109,7 +121,7 @@ test_notify(void **state)
 	int fd;
 
 	(void)state;
-	notify_send("READY=1"); /* there is no supervisor */
+	notify_ready(); /* there is no supervisor */
 	assert_int_equal(background_notify(NULL), -1);
 	assert_int_equal(background_notify(""), -1);
 	memset(toolong, 'x', sizeof(toolong) - 1);
@@ -117,16 +129,16 @@ test_notify(void **state)
 	assert_int_equal(background_notify(toolong), -1);
 	snprintf(name, sizeof(name), "@wesher-test-%d", (int)getpid());
 	fd = listener(name);
-	notify_use(background_notify(name));
-	notify_send("READY=1");
+	supervise(name);
+	notify_ready();
 	assert_string_equal(next(fd), "READY=1");
 	close(fd);
 	fd = listener(path);
-	notify_use(background_notify(path));
-	notify_send("STOPPING=1");
+	supervise(path);
+	notify_stopping();
 	assert_string_equal(next(fd), "STOPPING=1");
 	close(fd);
-	notify_send("nobody"); /* the supervisor is gone: no effect */
+	notify_stopping(); /* the supervisor is gone: no effect */
 	unlink(path);
 }
 
@@ -138,7 +150,7 @@ test_notify_alive(void **state)
 	int fd = listener(path);
 
 	(void)state;
-	notify_use(background_notify(path));
+	supervise(path);
 	notify_alive(0, 0, 0);
 	assert_string_equal(next(fd), "WATCHDOG=1");
 	notify_alive(3, 2, 1);

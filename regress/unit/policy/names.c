@@ -1,5 +1,5 @@
 /*
- * The way of the names from wesher-priv to wesher-hosts, with both ends of a real socket
+ * The way of the names from wesher-policy to wesher-hosts, with both ends of a real socket
  * in this process. Either end may be hostile, hang or die.
  */
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /*
- * Routes and devices in wesher-priv, above a kernel of arrays: what the options allow, what
+ * Routes and devices in wesher-policy, above a kernel of arrays: what the options allow, what
  * a hostile gossip process gets, and what a restart and a repair keep.
  */
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /*
- * wesher-priv's end of the boundary, against a hostile sender and a kernel of
+ * wesher-policy's end of the boundary, against a hostile sender and a kernel of
  * arrays: every message in every state and size, every reserved byte, the
  * changes to the kernel, and its repair. Time is a number.
  */
@@ -23,7 +23,7 @@
 #include "wesher/policy/policy.h"
 
 static struct policy pol;
-static struct wgkey wgkey = {.fd = -1};
+static struct wgkey wgkey;
 static struct priv *p;
 static int peer_end; /* the child's end of the boundary */
 
@@ -61,9 +61,7 @@ setup(void **state)
 	strcpy(pol.interface, "wgtest");
 	assert_int_equal(ipnet_parse("10.0.0.0/8", &pol.overlay), 0);
 	wgkey.port = 0;
-	wgkey.priv = sodium_malloc(WG_KEY_LEN);
-	memset(wgkey.priv, 0x40, WG_KEY_LEN);
-	crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	(void)fk_load_key(0x40, wgkey.pub);
 	assert_int_equal(seqpacket_pair(sv), 0);
 	peer_end = sv[1];
 	p->boundary = sv[0];
@@ -87,7 +85,6 @@ teardown(void **state)
 	tables_clear(&p->env);
 	close(p->boundary);
 	close(peer_end);
-	sodium_free(wgkey.priv);
 	free(p);
 	return 0;
 }
@@ -806,7 +803,7 @@ test_handover_waits(void **state)
 	assert_int_equal(set(&s), 0);
 }
 
-/* With thousands of peers wesher-priv does not read the handshakes when it
+/* With thousands of peers wesher-policy does not read the handshakes when it
  * removes one. The session may be young. */
 static void
 test_handover_in_a_large_mesh(void **state)
@@ -1281,9 +1278,9 @@ test_adopt(void **state)
 	assert_int_equal(
 	    seqpacket_recv(peer_end, &got, sizeof(got)), sizeof(got.stat));
 	assert_int_equal(seqpacket_recv(peer_end, &got, sizeof(got)), -1);
-	fk.userspace = true;
+	p->is_userspace = true;
 	dispatch_hello(p);
-	fk.userspace = false;
+	p->is_userspace = false;
 	assert_int_equal(dispatch_write(p), 0);
 	assert_int_equal(
 	    seqpacket_recv(peer_end, &got, sizeof(got)), sizeof(got.hello));
@@ -1393,7 +1390,7 @@ test_hosts(void **state)
 	s = peer("unwanted", 3, "192.0.2.3");
 	s.flags = 0;
 	assert_int_equal(set(&s), 0);
-	/* wesher-priv decides this, not the child. */
+	/* wesher-policy decides this, not the child. */
 	s = peer("ME.example.org", 4, "192.0.2.4");
 	assert_int_equal(set(&s), 0);
 	s = peer("other.example.net", 5, "192.0.2.5");
@@ -1646,7 +1643,7 @@ test_silence(void **state)
 	assert_int_equal(timers_run(p), -1);
 }
 
-/* wesher-priv sleeps until the next duty. */
+/* wesher-policy sleeps until the next duty. */
 static void
 test_wait(void **state)
 {
@@ -1861,14 +1858,12 @@ test_rekey(void **state)
 	struct priv_bare ask = {.h = {.type = PRIV_REKEY}};
 	uint8_t old[WG_KEY_LEN], file[WG_KEY_LEN], pub[WG_KEY_LEN];
 	char text[WGKEY_TEXT_LEN];
-	FILE *f = tmpfile();
+	const int fd = fk_load_key(0x40, wgkey.pub);
 
 	(void)state;
-	assert_non_null(f);
 	begin(PS_UP);
 	assert_int_equal(set(&s), 0);
 	memcpy(old, wgkey.pub, WG_KEY_LEN);
-	wgkey.fd = dup(fileno(f));
 	assert_int_equal(say(&ask, sizeof(ask)), 0);
 	assert_memory_not_equal(wgkey.pub, old, WG_KEY_LEN);
 	assert_memory_equal(
@@ -1876,8 +1871,7 @@ test_rekey(void **state)
 	assert_memory_equal(fk.pubkey, wgkey.pub, WG_KEY_LEN);
 	assert_memory_equal(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	assert_non_null(fk_peer(key(1)));
-	assert_int_equal(pread(fileno(f), text, sizeof(text), 0), sizeof(text));
-	fclose(f);
+	assert_int_equal(pread(fd, text, sizeof(text), 0), sizeof(text));
 	assert_int_equal(wgkey_parse(text, sizeof(text), file), 0);
 	crypto_scalarmult_base(pub, file);
 	assert_memory_equal(pub, wgkey.pub, WG_KEY_LEN);
@@ -1964,7 +1958,7 @@ test_repair_is_logged_once(void **state)
 	fk.npeers = 0;
 	assert_int_equal(told(), 1);
 	assert_int_equal(told(), 0);
-	/* A change by wesher-priv is not reported as another program's. */
+	/* A change by wesher-policy is not reported as another program's. */
 	fk.hosts_spoiled = true;
 	s = peer("b", 2, "192.0.2.2");
 	assert_int_equal(set(&s), 0);
@@ -2067,7 +2061,7 @@ test_floods_are_limited(void **state)
 	log_sink(NULL);
 }
 
-/* The child's end is shut: that is logged, and ends wesher-priv's side. */
+/* The child's end is shut: that is logged, and ends wesher-policy's side. */
 static void
 test_end_that_is_shut(void **state)
 {

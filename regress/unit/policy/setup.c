@@ -1,4 +1,4 @@
-/* wesher-priv's key file and interface, with a kernel of arrays. */
+/* wesher-policy's key file and interface, with a kernel of arrays. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,11 +22,13 @@ setup_kernel(void **state)
 	return setup(state);
 }
 
-/* The command's part, then wesher-priv's. */
+/* The command's part, then wesher-policy's. */
 static void
 take_key(struct wgkey *k, bool fresh)
 {
-	setup_key(k, priv_files_key(key_dir, pol.interface, fresh));
+	if (key_load(priv_files_key(key_dir, pol.interface, fresh), k->pub) !=
+	    0)
+		exit(1);
 }
 
 static void
@@ -42,6 +44,7 @@ test_key(void **state)
 {
 	struct wgkey a, b, c;
 	struct stat st;
+	uint8_t secret[WG_KEY_LEN];
 	char text[64] = "";
 	FILE *f;
 
@@ -52,12 +55,6 @@ test_key(void **state)
 	take_key(&c, true);
 	assert_memory_equal(a.pub, b.pub, WG_KEY_LEN);
 	assert_memory_not_equal(a.pub, c.pub, WG_KEY_LEN);
-	sodium_mprotect_readonly(a.priv);
-	assert_int_equal(a.priv[0] & 7, 0);
-	assert_int_equal(a.priv[31] & 0xc0, 0x40);
-	sodium_free(a.priv);
-	sodium_free(b.priv);
-	sodium_free(c.priv);
 	assert_int_equal(stat(key_dir, &st), 0);
 	assert_int_equal(st.st_mode & 07777, 0700);
 	assert_int_equal(stat(path(key_dir, "wgt.key"), &st), 0);
@@ -68,6 +65,9 @@ test_key(void **state)
 	fclose(f);
 	assert_int_equal(text[43], '=');
 	assert_int_equal(text[44], '\n');
+	assert_int_equal(wgkey_parse(text, 45, secret), 0);
+	assert_int_equal(secret[0] & 7, 0);
+	assert_int_equal(secret[31] & 0xc0, 0x40);
 }
 
 static void
@@ -132,7 +132,6 @@ test_link(void **state)
 	strcpy(fk.kind, "bridge");
 	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), -EEXIST);
 	assert_non_null(strstr(why, "--interface"));
-	sodium_free(k.priv);
 }
 
 /* The kernel lacks WireGuard: a userspace program is started, and adopted next
@@ -167,7 +166,6 @@ test_userspace(void **state)
 	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), -EEXIST);
 	assert_int_equal(setup_unlink(&pol), -1);
 	assert_true(fk.link);
-	sodium_free(k.priv);
 }
 
 /* Peers that go with the interface would outlast the time for a stop. */
@@ -188,7 +186,6 @@ test_unlink_removes_peers_first(void **state)
 	assert_int_equal(setup_unlink(&pol), 0);
 	assert_false(fk.link);
 	assert_int_equal(fk.with_link, 0);
-	sodium_free(k.priv);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_kernel, teardown)

@@ -21,6 +21,7 @@
 
 #include <cmocka.h>
 
+#include "priv/priv.h"
 #include "wesher/policy/policy.h"
 #include "wesher/command/compiler/compiler.h"
 #include "regress/unit/rig/tun.h"
@@ -333,19 +334,20 @@ static void
 load_table(void)
 {
 	static struct wgkey key;
-	struct nft forwarding, filter;
+	uint32_t at[3] = {0};
+	struct nft chains;
 
 	pol.overlay = conf.overlay;
 	pol.ranges = conf.ranges;
 	pol.dns_port = host_serves_dns(&conf.ranges) ? 5300 : 0;
 	priv.env.pol = &pol;
-	nft_init(&forwarding, conf.interface);
-	forwarding_chains(&forwarding, &pol, 0);
-	nft_init(&filter, conf.interface);
-	filter.set = forwarding.set;
-	filter_chains(&filter, &conf);
-	priv.table = (struct table){
-	    forwarding.b, filter.b, forwarding.len, .nrules = filter.len};
+	nft_init(&chains, conf.interface);
+	forwarding_chains(&chains, &pol, 0);
+	at[1] = (uint32_t)chains.len;
+	filter_chains(&chains, &conf);
+	at[2] = (uint32_t)chains.len;
+	steps_use(conf.interface, chains.b, at);
+	priv.table = (struct table){.has_forwarding_chains = at[1] > 0};
 	assert_int_equal(nftables_open(conf.interface, true), 0);
 	priv.wgkey = &key;
 	assert_int_equal(table_set(&priv), 0);

@@ -1,7 +1,7 @@
 /*
- * A hostile gossip process against wesher-priv's rules for records. It has everything
+ * A hostile gossip process against wesher-policy's rules for records. It has everything
  * that was ever signed, in any mesh. It must get no key into the kernel without a valid
- * chain, and must undo nothing that wesher-priv has seen, also over a restart.
+ * chain, and must undo nothing that wesher-policy has seen, also over a restart.
  */
 #include "regress/unit/rig/records.h"
 
@@ -26,7 +26,7 @@ static int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
 
 static struct policy pol;
-static struct wgkey wgkey = {.fd = -1};
+static struct wgkey wgkey;
 static struct priv *p;
 static char dir_path[32];
 static int dir;
@@ -119,9 +119,7 @@ setup(void **state)
 	    .no_etc_hosts = true,
 	    .admins = admins_of(ADMIN)};
 	assert_int_equal(ipnet_parse("10.0.0.0/8", &pol.overlay), 0);
-	wgkey.priv = sodium_malloc(WG_KEY_LEN);
-	memset(wgkey.priv, 0x40, WG_KEY_LEN);
-	crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	(void)fk_load_key(0x40, wgkey.pub);
 	begin();
 	assert_int_equal(
 	    passes(record_by(ADMIN, RECORD_ADMISSION, "me", OTHER, 1)), 0);
@@ -137,7 +135,6 @@ teardown(void **state)
 	unlinkat(dir, "ledger", 0);
 	unlinkat(dir, "ledger-trusted", 0);
 	close(dir);
-	sodium_free(wgkey.priv);
 	return rmdir(dir_path);
 }
 

@@ -1,6 +1,6 @@
 /*
- * wesher-priv's main loop with its child: start, READY, and the end of both.
- * The kernel is an array. This program runs itself again as the gossip process;
+ * wesher-policy's main loop with the gossip process: start, READY, and the end of both.
+ * The kernel is an array, and the same process plays wesher-priv. This program runs itself again as the gossip process;
  * the first byte of its "memfd" says what that stub does.
  */
 #include <setjmp.h>
@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <dirent.h>
@@ -178,14 +179,49 @@ static char dir[] = "/tmp/privchild.XXXXXX";
 
 /* The child's exit status after the boundary is closed. */
 static int
-without_hello(const struct loop *l)
+without_hello(const struct loop *l, pid_t child)
 {
 	int status = 0;
 
 	(void)poll(NULL, 0, 300); /* time to run the stub, which it must not */
 	close(l->p->boundary);
-	(void)waitpid(l->child, &status, 0);
+	(void)waitpid(child, &status, 0);
 	return WEXITSTATUS(status);
+}
+
+static void
+pass_on(int sig)
+{
+	const int saved = errno;
+
+	if (sig == SIGCHLD)
+		children_reap();
+	else
+		children_tell(NOTICE_SIGNAL, sig);
+	errno = saved;
+}
+
+/* Do what wesher-priv's loop does, in signal handlers. Returns the pipe of the notices. */
+static int
+supervise(const struct handover *h)
+{
+	static const int signals[] = {
+	    SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGCHLD};
+	const int pidfd = (int)syscall(SYS_pidfd_open, h->child, 0);
+	sigset_t none;
+	int fds[2];
+	size_t i;
+
+	if (dup2(pidfd, HANDOVER_FD_GOSSIP) == -1 ||
+	    pipe2(fds, O_NONBLOCK) == -1 ||
+	    dup2(fds[1], HANDOVER_FD_NOTICES) == -1)
+		_exit(99);
+	children_use(h);
+	for (i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
+		(void)signal(signals[i], pass_on);
+	sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL);
+	return fds[0];
 }
 
 static int
@@ -193,24 +229,23 @@ daemon_main(char what, bool keep)
 {
 	static struct priv priv;
 	static struct policy pol;
-	static struct wgkey key = {.fd = -1};
-	struct child c = {.user = {UID, UID}};
+	static struct wgkey key;
+	struct child c = {.user = {UID, UID}, .interface = "wgt"};
 	struct loop l = {.p = &priv};
-	struct priv_rules s = {
-	    .resolv = -1, .resolv_target = -1, .syslog = -1, .uapi = -1};
 	int i, sv[2], lp[2];
 	const char *why;
 	bool created;
 	static struct handover h;
 
+	/* Keep the numbers that wesher-priv expects free of other files. */
+	for (i = HANDOVER_FD_STRUCT; i < HANDOVER_FD_END; i++)
+		(void)dup2(STDERR_FILENO, i);
 	log_init(LOG_D_STDERR, LOG_L_INFO, "wesher-priv", -1);
 	pol = (struct policy){
 	    .mtu = 1420, .wireguard_port = 51820, .keep_interface = keep};
 	strcpy(pol.interface, "wgt");
 	(void)ipnet_parse("10.0.0.0/8", &pol.overlay);
-	key.priv = sodium_malloc(WG_KEY_LEN);
-	memset(key.priv, 7, WG_KEY_LEN);
-	crypto_scalarmult_base(key.pub, key.priv);
+	(void)fk_load_key(7, key.pub);
 	priv.env.pol = &pol;
 	priv.wgkey = &key;
 	priv.net_at = 1;
@@ -230,25 +265,20 @@ daemon_main(char what, bool keep)
 	c.exe = open("/proc/self/exe", O_PATH | O_CLOEXEC);
 	priv.boundary = sv[0];
 	l.logfd = lp[0];
-	l.sigfd = background_signals();
+	(void)background_signals();
 	hup_prepare(&h);
 	loop_clock(&priv);
 	if (what != 'w')
 		dispatch_hello(&priv);
-	l.child = child_start(&c);
+	h.child = child_start(&c);
 	close(sv[1]);
 	close(lp[1]);
-	s.child = l.child;
 	if (what == 'w') /* wesher-priv fails before HELLO */
-		return without_hello(&l);
-	i = priv_rules_make(&s, &h.sandbox);
-	tzset();
-	h.sandbox.caps = 1 << CAP_KILL;
-	if (confine(&h.sandbox, i) != NULL)
-		return 99;
+		return without_hello(&l, h.child);
+	l.noticefd = supervise(&h);
 	i = loop_run(&l);
 	/* the process was waited for */
-	if (waitpid(l.child, NULL, WNOHANG) != -1)
+	if (waitpid(h.child, NULL, WNOHANG) != -1)
 		return 98;
 	return i + (fk.link ? 10 : 0) + (fk.hosts_writes ? 20 : 0);
 }

@@ -19,6 +19,7 @@
 #include <cmocka.h>
 
 #include "priv/kernel/kernel.h"
+#include "wesher/policy/rtnl/rtnl.h"
 #include "regress/unit/rig/shell.h"
 
 #define ROUTES 1500

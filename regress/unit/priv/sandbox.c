@@ -1,6 +1,6 @@
 /*
- * The sandboxes of wesher-priv and wesher-hosts. Each test tries one forbidden thing in a process that
- * entered the real sandbox. Others try what the program needs, because a
+ * The sandboxes of wesher-priv, wesher-policy and wesher-hosts. Each test tries one
+ * forbidden thing in a process that entered the real sandbox. Others try what the program needs, because a
  * sandbox that forbids everything would pass too. Needs root. Descriptors are
  * stubs, and "/etc" is a directory of the test.
  */
@@ -29,7 +29,13 @@ static bool *entered; /* shared with the process inside */
 
 /* ---- how the processes enter it */
 
-enum program { PRIV = 1, HOSTS = 2, BOTH = 3 };
+enum program {
+	PRIV = 1,
+	POLICY = 2,
+	HOSTS = 4,
+	DAEMON = PRIV | POLICY,
+	ALL = 7
+};
 static enum program program;
 
 #define PRIV_UID  12346
@@ -39,12 +45,16 @@ static enum program program;
 static void
 confine_program(void)
 {
-	const uid_t uid = program == PRIV ? PRIV_UID : 0;
+	const uid_t uid = program == HOSTS ? 0 : PRIV_UID;
 	struct confinement s = {.caps = program == PRIV ? PRIV_CAPS : 0};
-	const int ruleset = program == PRIV
-				? priv_rules_make(&box, &s)
-				: hosts_rules_make(etc_dir, etc_dir, &s);
+	int ruleset;
 
+	if (program == PRIV)
+		ruleset = priv_rules_make(&s);
+	else if (program == POLICY)
+		ruleset = policy_rules_make(&box, &s);
+	else
+		ruleset = hosts_rules_make(etc_dir, etc_dir, &s);
 	tzset();
 	layers = s.landlock != 0 ? PRIV_LAYER_LANDLOCK : 0;
 	if (privileges_drop(&(struct runas){uid, uid}, s.caps))
@@ -61,14 +71,16 @@ prepare(void)
 	char lock[80];
 	int lockfd;
 
-	box = (struct priv_rules){.syslog = -1, .uapi = -1};
+	box = (struct policy_rules){.syslog = -1};
 	if ((victim = fork()) == 0) {
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 		while (getppid() == self)
 			pause();
 		_exit(0);
 	}
-	box.child = victim;
+	if (dup2((int)syscall(SYS_pidfd_open, victim, 0), HANDOVER_FD_GOSSIP) ==
+	    -1)
+		return -1;
 	etc_dir = open(etc_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	other_dir = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	tcp = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -179,7 +191,7 @@ enter_restarted_logger(void)
 
 	logger = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	snprintf(sun.sun_path, sizeof(sun.sun_path), "%s/log", top);
-	syslog_use(fd, sun.sun_path);
+	syslog_use(fd, sun.sun_path, getpid());
 	if (bind(former, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
 	    connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
 	    close(former) == -1 || unlink(sun.sun_path) == -1 ||
@@ -197,7 +209,10 @@ static char supervisor_name[64];
 static int
 enter_supervised(void)
 {
-	notify_use(background_notify(supervisor_name));
+	if (dup2(background_notify(supervisor_name), HANDOVER_FD_NOTIFY) == -1)
+		return -1;
+	notify_use(
+	    &(struct handover){.given = UINT64_C(1) << HANDOVER_FD_NOTIFY});
 	return enter();
 }
 
@@ -254,7 +269,7 @@ struct row {
 	{                                                    \
 		text, SECCOMP, enter, f, KILLED, 0, programs \
 	}
-#define KILLS(text, f) KILLS_IN(BOTH, text, f)
+#define KILLS(text, f) KILLS_IN(ALL, text, f)
 #define BOXED(text, f, e)                             \
 	{                                             \
 		text, LANDLOCK, enter, f, e, 1, HOSTS \
@@ -267,32 +282,33 @@ static struct row rows[] = {
 	0, HOSTS},
     {"works: hosts lines, in a read-only directory", NEEDED, enter_read_only,
 	do_write_hosts, 0, 0, HOSTS},
-    {"works: resolv.conf by its links", NEEDED, enter, do_resolv, 0, 0, PRIV},
+    {"works: resolv.conf by its links", NEEDED, enter, do_resolv, 0, 0, POLICY},
     {"works: resolv.conf that is made later", NEEDED, enter_before_resolver,
-	do_resolv, 0, 0, PRIV},
-    {"works: fstat(3) by statx(2)", NEEDED, enter, do_statx, 0, 0, BOTH},
+	do_resolv, 0, 0, POLICY},
+    {"works: fstat(3) by statx(2)", NEEDED, enter, do_statx, 0, 0, ALL},
     {"works: pwrite(3) of musl", NEEDED, enter, do_musl_pwrite, 0, 0, HOSTS},
     {"works: musl checks a descriptor", NEEDED, enter, musl_check_fd, 0, 0,
-	BOTH},
-    {"works: stdio of musl", NEEDED, enter, musl_stdio, 0, 0, PRIV},
+	ALL},
+    {"works: stdio of musl", NEEDED, enter, musl_stdio, 0, 0, DAEMON},
     {"works: getrandom(3) of glibc 2.41", NEEDED, enter, glibc_getrandom, 0, 0,
-	BOTH},
-    {"works: a line in the log", NEEDED, enter_silent, do_log, 0, 0, PRIV},
+	ALL},
+    {"works: a line in the log", NEEDED, enter_silent, do_log, 0, 0, DAEMON},
     {"works: syslog, restarted", NEEDED, enter_restarted_logger, do_syslog, 0,
-	0, PRIV},
+	0, POLICY},
     {"works: a supervisor's abstract socket", NEEDED, enter_supervised,
 	do_notify, 0, 0, PRIV},
-    {"works: memory for 16,384 peers", NEEDED, enter, do_memory, 0, 0, BOTH},
+    {"works: memory for 16,384 peers", NEEDED, enter, do_memory, 0, 0, ALL},
     {"works: the child is killed", NEEDED, enter, do_kill_child, 0, 0, PRIV},
     {"works: the child is reaped", NEEDED, enter, do_reap_child, 0, 0, PRIV},
-    {"works: waiting", NEEDED, enter, do_sleep, 0, 0, BOTH},
+    {"works: waiting", NEEDED, enter, do_sleep, 0, 0, ALL},
 
-    {"/etc/shadow", LIMIT, enter, try_read_shadow, EACCES, 0, PRIV},
-    KILLS_IN(PRIV, "openat of the hosts file", try_write_hosts),
-    KILLS_IN(PRIV, "hosts lines", do_write_hosts),
-    KILLS_IN(PRIV, "ftruncate", try_shorten_own_file),
-    KILLS_IN(PRIV, "flock", try_unlock),
-    KILLS_IN(HOSTS, "kill in wesher-hosts", do_kill_child),
+    {"/etc/shadow", LIMIT, enter, try_read_shadow, EACCES, 0, POLICY},
+    KILLS_IN(DAEMON, "openat of the hosts file", try_write_hosts),
+    KILLS_IN(DAEMON, "hosts lines", do_write_hosts),
+    KILLS_IN(DAEMON, "ftruncate", try_shorten_own_file),
+    KILLS_IN(DAEMON, "flock", try_unlock),
+    KILLS_IN(POLICY | HOSTS, "kill outside of wesher-priv", do_kill_child),
+    KILLS_IN(PRIV, "resolv.conf in wesher-priv", do_resolv),
 
     KILLS("fork", try_fork),
     KILLS("clone", try_vfork),
@@ -304,6 +320,8 @@ static struct row rows[] = {
     KILLS("kill of another process", try_kill_init),
     KILLS("kill of a group", try_kill_group),
     KILLS("kill of the child with another signal", try_kill_child_otherwise),
+    KILLS("kill of the child by its pid", try_kill_child_by_pid),
+    KILLS("kill through another descriptor", try_other_pidfd),
     KILLS("tgkill", try_tgkill),
     KILLS("pidfd_open", try_pidfd),
     KILLS("setuid", try_setuid),
@@ -335,9 +353,9 @@ static struct row rows[] = {
     KILLS("connect of another socket than syslog's", connect_tcp),
     KILLS("bind", try_bind),
     KILLS("setsockopt", try_setsockopt),
-    {"TCP connect", LANDLOCK, enter_connecting, connect_tcp, EACCES, 4, PRIV},
+    {"TCP connect", LANDLOCK, enter_connecting, connect_tcp, EACCES, 4, POLICY},
     {"connect to an abstract socket", LANDLOCK, enter_connecting_unix,
-	connect_abstract, EPERM, 6, PRIV},
+	connect_abstract, EPERM, 6, POLICY},
 
     KILLS("open of a path", try_open_elsewhere),
     KILLS("openat another folder", try_open_other_folder),
@@ -378,7 +396,7 @@ static struct row rows[] = {
     KILLS("memfd_create", try_memfd),
 
     {"RLIMIT_NOFILE", LIMIT, enter, try_many_descriptors, EMFILE, 0, HOSTS},
-    {"RLIMIT_AS", SECCOMP, enter, try_much_memory, ENOMEM, 0, BOTH},
+    {"RLIMIT_AS", SECCOMP, enter, try_much_memory, ENOMEM, 0, ALL},
     {"RLIMIT_FSIZE", LIMIT, enter_silent, try_large_file, EFBIG, 0, HOSTS},
 
     {"capset, without a filter", CAPS, enter_caps, try_capset, EPERM, 0, PRIV},
@@ -433,7 +451,7 @@ test_row(void **state)
 		    "# Landlock's ABI here is %d, not %d\n", abi, r->abi);
 		skip();
 	}
-	for (program = PRIV; program <= HOSTS; program++)
+	for (program = PRIV; program <= HOSTS; program *= 2)
 		if (r->programs & program) {
 			*entered = false;
 			assert_int_equal(inside(r->way, r->attempt), r->want);
@@ -493,7 +511,7 @@ test_without_landlock(void **state)
 	(void)state;
 	need_root();
 	need_filter();
-	program = PRIV;
+	program = POLICY;
 	assert_int_equal(
 	    inside(enter_without_landlock, try_read_shadow), EACCES);
 	program = HOSTS;
@@ -558,10 +576,10 @@ test_status(void **state)
 
 	(void)state;
 	need_root();
-	for (program = PRIV; program <= HOSTS; program++) {
+	for (program = PRIV; program <= HOSTS; program *= 2) {
 		kept = program == PRIV ? PRIV_CAPS : 0;
 		pid = resident(enter);
-		assert_int_equal(status_hex(pid, "Uid") != 0, program == PRIV);
+		assert_int_equal(status_hex(pid, "Uid") != 0, program != HOSTS);
 		assert_int_equal(status_hex(pid, "CapPrm"), kept);
 		assert_int_equal(status_hex(pid, "CapEff"), kept);
 		assert_int_equal(status_hex(pid, "CapBnd"), kept);

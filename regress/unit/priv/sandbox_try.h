@@ -34,12 +34,13 @@
 #include "common/sandbox/sandbox.h"
 #include "common/sys/sys.h"
 #include "priv/hosts/hosts.h"
+#include "priv/priv.h"
 #include "wesher/policy/policy.h"
 #include "wesher/command/launch/launch_int.h"
 
 /* The tests make these before they enter the sandbox. */
 static char top[32], etc_path[64];
-static struct priv_rules box;
+static struct policy_rules box;
 static struct hosts *hosts;
 static pid_t victim;
 static int etc_dir, tcp, other_dir, logger, supervisor;
@@ -111,7 +112,7 @@ do_notify(void)
 {
 	char buf[256];
 
-	notify_send("READY=1");
+	notify_ready();
 	return recv(supervisor, buf, sizeof(buf), MSG_DONTWAIT);
 }
 
@@ -128,9 +129,15 @@ do_memory(void)
 }
 
 static long
+signal_pidfd(int pidfd, int sig)
+{
+	return syscall(SYS_pidfd_send_signal, pidfd, sig, NULL, 0);
+}
+
+static long
 do_kill_child(void)
 {
-	return kill(victim, SIGKILL);
+	return signal_pidfd(HANDOVER_FD_GOSSIP, SIGKILL);
 }
 
 static long
@@ -138,8 +145,7 @@ do_reap_child(void)
 {
 	int status;
 
-	return kill(victim, SIGKILL) == -1 ||
-		       waitpid(victim, &status, 0) != victim
+	return do_kill_child() == -1 || waitpid(victim, &status, 0) != victim
 		   ? -1
 		   : 0;
 }
@@ -214,7 +220,19 @@ try_kill_group(void)
 static long
 try_kill_child_otherwise(void)
 {
-	return kill(victim, SIGTERM);
+	return signal_pidfd(HANDOVER_FD_GOSSIP, SIGTERM);
+}
+
+static long
+try_kill_child_by_pid(void)
+{
+	return kill(victim, SIGKILL);
+}
+
+static long
+try_other_pidfd(void)
+{
+	return signal_pidfd(other_dir, SIGKILL);
 }
 
 static long

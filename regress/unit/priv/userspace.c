@@ -28,6 +28,7 @@
 
 #include "common/log.h"
 #include "priv/kernel/kernel.h"
+#include "wesher/policy/rtnl/rtnl.h"
 #include "regress/lib/uapi.h"
 
 #define NAME  "wgu0"

@@ -19,6 +19,7 @@
 #include <sodium.h>
 
 #include "priv/kernel/kernel.h"
+#include "wesher/policy/rtnl/rtnl.h"
 
 #define NAME  "wgreal0"
 #define PEERS 3000

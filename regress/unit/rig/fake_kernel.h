@@ -6,6 +6,7 @@
  * nftables.h and hosts_socket.h, so the linker leaves out the real ones. Peers, routes and the
  * interface's address are arrays that a test reads and changes.
  */
+#include <sys/mman.h>
 #include <sys/socket.h>
 
 #include <errno.h>
@@ -15,7 +16,7 @@
 
 #include <sodium.h>
 
-#include "priv/kernel/kernel.h"
+#include "priv/priv.h"
 #include "wesher/policy/policy.h"
 #include "regress/lib/tables.h"
 
@@ -80,7 +81,33 @@ static struct {
 	bool hosts_spoiled;
 	int hosts_error;
 	int hosts_silence; /* -EAGAIN: wesher-hosts hangs; -EPIPE: it has ended */
+
+	/* Unless NULL, these see what the fake does not keep. */
+	void (*on_rules)(const struct rtnl_rules *want);
+	void (*on_fixed)(const struct rtnl_fixed *want, size_t n);
+	void (*on_table)(const struct nft *batch);
 } fk;
+
+const uint8_t *wg_own_key;
+
+/* Give priv/key.c a private key that consists of this byte. Returns its file. */
+static inline int
+fk_load_key(uint8_t byte, uint8_t pub[WG_KEY_LEN])
+{
+	static int file = -1;
+	/* key_replace() closes it, so no other file may get this number. */
+	const int copy = 512;
+	uint8_t key[WG_KEY_LEN];
+	char text[WGKEY_TEXT_LEN];
+
+	if (file == -1)
+		file = memfd_create("key", MFD_CLOEXEC);
+	wgkey_text(memset(key, byte, sizeof(key)), text);
+	if (pwrite(file, text, sizeof(text), 0) != sizeof(text) ||
+	    dup3(file, copy, O_CLOEXEC) == -1 || key_load(copy, pub) == -1)
+		abort();
+	return file;
+}
 
 /* Must this call fail? */
 static bool
@@ -344,7 +371,8 @@ uint32_t rtnl_mesh_id = 1U << 31;
 int
 rtnl_rules_set(const struct rtnl_rules *want)
 {
-	(void)want;
+	if (fk.on_rules != NULL)
+		fk.on_rules(want);
 	fk.rulesets++;
 	return 0;
 }
@@ -419,8 +447,8 @@ int
 rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 {
 	(void)ifindex;
-	(void)want;
-	(void)n;
+	if (fk.on_fixed != NULL)
+		fk.on_fixed(want, n);
 	return 0;
 }
 
@@ -464,6 +492,8 @@ nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
 	fk_log('t');
 	nft_init(&n, "test");
 	write(&n, arg);
+	if (fk.on_table != NULL)
+		fk.on_table(&n);
 	free(n.b);
 	return 0;
 }
@@ -569,15 +599,6 @@ wg_device_get(unsigned ifindex, struct wg_device *out)
 		    fk.prefixes[i].net,
 		    (size_t)(fk_peer(fk.prefixes[i].key) - fk.peers)};
 	return 0;
-}
-
-void
-wg_device_free(struct wg_device *d)
-{
-	free(d->peers);
-	free(d->prefixes);
-	d->peers = NULL;
-	d->prefixes = NULL;
 }
 
 /* Remove a further allowed IP, which may be NULL. */

@@ -8,15 +8,13 @@
 #define WGKEY_BYTE 0x40 /* each byte of its private key */
 
 static struct policy pol;
-static struct wgkey wgkey = {.fd = -1};
+static struct wgkey wgkey;
 static struct priv *p;
 
 static inline void
 make_wgkey(void)
 {
-	wgkey.priv = sodium_malloc(WG_KEY_LEN);
-	memset(wgkey.priv, WGKEY_BYTE, WG_KEY_LEN);
-	crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	(void)fk_load_key(WGKEY_BYTE, wgkey.pub);
 }
 
 /* The test then sets its name and limits, and calls adopt_link(). */
@@ -55,7 +53,6 @@ teardown(void **state)
 {
 	(void)state;
 	end();
-	sodium_free(wgkey.priv);
 	return 0;
 }
 

@@ -2,8 +2,6 @@
  * wesher status drops root, and prints the daemon's answer as a table, one member,
  * JSON or a graph.
  */
-#include <sys/wait.h>
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +11,7 @@
 #include "common/log.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/command/client/client.h"
+#include "wesher/command/manage/manage.h"
 #include "wesher/shared/formats/formats.h"
 #include "wesher/command/show/show.h"
 
@@ -100,44 +99,42 @@ status_once(const struct conf *c, const struct options *o)
 	return ret;
 }
 
-/* A child drops its privilege and reads the answer, since the parent may need
- * root to connect again. */
-static int
-watch(const struct conf *c, const struct options *o, bool terminal)
-{
-	int status;
-	pid_t pid;
+struct status_query {
+	const struct conf *c;
+	const struct options *o;
+};
 
-	for (;;) {
-		if (terminal)
-			fputs("\033[H\033[2J", stdout);
-		if (fflush(stdout) == EOF)
-			return STATUS_NONE;
-		if ((pid = fork()) == -1) {
-			log_error("fork");
-			return STATUS_NONE;
-		}
-		if (pid == 0) {
-			status = status_once(c, o);
-			_exit(fflush(stdout) == EOF ? STATUS_NONE : status);
-		}
-		while (waitpid(pid, &status, 0) == -1 && errno == EINTR)
-			continue;
-		if (WIFSIGNALED(status))
-			return STATUS_NONE;
-		sleep(WATCH_INTERVAL);
-		if (!terminal)
-			putchar('\n');
-	}
+static unsigned
+status_in_child(void *arg)
+{
+	const struct status_query *r = arg;
+	const int status = status_once(r->c, r->o);
+
+	return fflush(stdout) == EOF ? STATUS_NONE : (unsigned)status;
 }
 
+/* A child drops its privilege and reads the answer. The parent keeps the terminal, and
+ * may need root to connect again. */
 int
 status_main(struct conf *c, const struct options *o)
 {
 	const char *term = getenv("TERM"), *plain = getenv("NO_COLOR");
 	bool terminal = isatty(STDOUT_FILENO) == 1 && term != NULL &&
 			strcmp(term, "dumb") != 0;
+	int status;
 
 	status_set_colours(terminal && (plain == NULL || plain[0] == '\0'));
-	return o->watch ? watch(c, o, terminal) : status_once(c, o);
+	for (;;) {
+		if (o->watch && terminal)
+			fputs("\033[H\033[2J", stdout);
+		status = process_call(
+		    status_in_child, &(struct status_query){c, o});
+		if (status == -1 || fflush(stdout) == EOF)
+			return STATUS_NONE;
+		if (!o->watch)
+			return status;
+		sleep(WATCH_INTERVAL);
+		if (!terminal)
+			putchar('\n');
+	}
 }

@@ -4,8 +4,6 @@
  * daemon's answer is read in a child without privileges, so it cannot reach the
  * administrator's key.
  */
-#include <sys/wait.h>
-
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,6 +11,7 @@
 #include "common/log.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/command/compiler/compiler.h"
+#include "wesher/command/manage/manage.h"
 #include "wesher/shared/formats/formats.h"
 
 #define TEXT_SIZE 600
@@ -22,6 +21,7 @@ struct review {
 	const struct rules *rules,
 	    *present; /* present is NULL before the first rules. */
 	struct mesh_facts mesh;
+	const char *socket, *user; /* for asking the daemon */
 };
 
 /* Does a word of the rules match any member or device? */
@@ -210,22 +210,24 @@ review(struct review *r, const json_t *status)
 		review_device(r, x);
 }
 
-static void
-ask_and_review(struct review *r, int fd, const char *user)
+static unsigned
+ask_and_review(void *arg)
 {
+	struct review *r = arg;
+	const int fd = client_connect(r->socket);
 	json_t *status;
 	char *answer;
 	size_t len;
 
-	if (become_user(user) == -1 ||
+	if (fd == -1 || become_user(r->user) == -1 ||
 	    client_ask(fd, "status", CONTROL_ANSWER_MAX, CLIENT_TIMEOUT,
 		&answer, &len) == -1)
-		_exit(1);
+		return 1;
 	status = json_loadb(answer, len, 0, NULL);
 	if (json_object_get(status, "routers") == NULL)
-		_exit(1);
+		return 1;
 	review(r, status);
-	_exit(0);
+	return 0;
 }
 
 bool
@@ -256,13 +258,14 @@ rules_review(const struct conf *c, const struct options *o, const char *file,
 	struct review r = {file, rules, .mesh.is_proposal = true};
 	char interface[IFNAMSIZ];
 	struct saved_rules saved;
-	int fd, result;
-	pid_t pid;
+	int fd;
 
 	daemon_guess_interface(c, o, interface);
-	if (geteuid() != 0 || (fd = client_connect(pool_printf(
-				   RUN_DIR "/%s.sock", interface))) == -1)
+	r.socket = pool_printf(RUN_DIR "/%s.sock", interface);
+	r.user = c->user;
+	if (geteuid() != 0 || (fd = client_connect(r.socket)) == -1)
 		return;
+	close(fd);
 	saved_rules_read(interface, &saved);
 	/* Any other file can only be meant for --rules-file. */
 	if (rules->version != 0 && saved_admins_exist(interface)) {
@@ -277,10 +280,7 @@ rules_review(const struct conf *c, const struct options *o, const char *file,
 	/* The successor of a retired key may sign any version. */
 	if (!saved.signer_is_retired)
 		review_version(&r);
-	if ((pid = fork()) == 0)
-		ask_and_review(&r, fd, c->user);
-	close(fd);
-	if (pid == -1 || waitpid(pid, &result, 0) == -1 || result != 0)
+	if (process_call(ask_and_review, &r) != 0)
 		log_warnx("cannot compare %s with the mesh: the daemon does "
 			  "not answer, or is of an older release; restart it",
 		    file);

@@ -79,7 +79,7 @@ drop_root(const struct child *c)
 
 /*
  * The gossip process writes the state file at once, and with --init replaces
- * it. So it must not run before wesher-priv has set up the interface, which
+ * it. So it must not run before wesher-policy has set up the interface, which
  * HELLO signals.
  */
 static void
@@ -89,7 +89,7 @@ wait_for_hello(void)
 
 	if (poll(&pf, 1, -1) != 1)
 		die("poll");
-	if (pf.revents & POLLHUP) /* wesher-priv has logged why it ended */
+	if (pf.revents & POLLHUP) /* wesher-policy has logged why it ended */
 		_exit(127);
 }
 

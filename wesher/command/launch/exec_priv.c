@@ -7,10 +7,11 @@
 #include <sys/fsuid.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -110,7 +111,7 @@ exec_priv_with(enum exec_priv what, const struct conf *c,
 	if (what == EXEC_START)
 		launch_prepare(c, l);
 	else
-		launch_remove(c, l->priv);
+		launch_remove(c, l);
 	execve(l->priv, argv, env);
 	/* Without CAP_DAC_OVERRIDE, as under systemd, only the file system uid
 	 * 0 can run a program that is root's alone. execve(2) resets that uid. */
@@ -122,6 +123,9 @@ exec_priv_with(enum exec_priv what, const struct conf *c,
 	    errno == EACCES || errno == EPERM
 		? "check its mode, noexec, and any allow-list of programs"
 		: "install wesher again");
+	/* Otherwise it would report a crash of wesher-priv. */
+	(void)syscall(
+	    SYS_pidfd_send_signal, HANDOVER_FD_POLICY, SIGKILL, NULL, 0);
 	return -1;
 }
 
@@ -130,8 +134,9 @@ exec_priv(enum exec_priv what, const struct conf *c,
     const struct exec_params *params, char *const *envp, char *err,
     size_t errlen)
 {
-	char path[PATH_MAX], gossip[PATH_MAX];
+	char path[PATH_MAX], policy[PATH_MAX], gossip[PATH_MAX];
 	struct launch l = {.priv = path,
+	    .policy = policy,
 	    .gossip = gossip,
 	    .config_file = params->config_file,
 	    .has_own_name = c->has_own_name,
@@ -148,7 +153,9 @@ exec_priv(enum exec_priv what, const struct conf *c,
 	 */
 	closefrom(STDERR_FILENO + 1);
 	if (find_priv(params->priv, path, err, errlen) == -1 ||
-	    find_program(GOSSIP_PROGRAM, path, gossip, err, errlen) == -1)
+	    find_program(POLICY_PROGRAM, path, policy, err, errlen) == -1 ||
+	    (what == EXEC_START &&
+		find_program(GOSSIP_PROGRAM, path, gossip, err, errlen) == -1))
 		return -1;
 	if (params->access != NULL)
 		l.access = *params->access;

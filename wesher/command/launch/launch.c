@@ -4,7 +4,6 @@
  * gone after its exec. It reads nothing from the network, and nothing that the
  * gossip process can write.
  */
-#include <sys/mman.h>
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -18,8 +17,6 @@
 #include "wesher/shared/formats/formats.h"
 #include "wesher/command/launch/launch_int.h"
 #include "wesher/shared/state/state.h"
-
-#define SPARE_FDS 12 /* for netlink, resolv.conf and the C library */
 
 void
 launch_policy(const struct conf *c, struct policy *out)
@@ -83,6 +80,7 @@ launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
 	watch_file(w++, WATCHED_PROGRAM, "%s", l->priv);
 	watch_file(w++, WATCHED_PROGRAM, "%s", command);
 	watch_file(w++, WATCHED_PROGRAM, "%s", l->gossip);
+	watch_file(w++, WATCHED_PROGRAM, "%s", l->policy);
 	/* These files have the options of the units and services. */
 	watch_file(w++, WATCHED_SETTINGS, "%s/default/wesher", etcdir);
 	watch_file(w++, WATCHED_SETTINGS, "%s/wesher/%s.env", etcdir,
@@ -118,18 +116,6 @@ reserve_fds(void)
 	for (fd = HANDOVER_FD_STRUCT; fd < HANDOVER_FD_END; fd++)
 		if (dup2(null, fd) == -1)
 			fatal("descriptors");
-}
-
-/* Move fd, unless it is -1, to the number that wesher-priv expects. */
-static void
-pass_fd(struct handover *h, enum handover_fd number, int fd)
-{
-	if (fd == -1)
-		return;
-	if (dup2(fd, (int)number) == -1)
-		fatal("descriptors");
-	close(fd);
-	h->given |= UINT64_C(1) << number;
 }
 
 static void
@@ -175,25 +161,7 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	h->user = child.user.uid;
 	if ((h->child = child_start(&child)) == -1)
 		fatal("fork");
-}
-
-static void
-make_sandbox(struct handover *h)
-{
-	const struct priv_rules rules = {.child = h->child,
-	    .resolv = handover_fd(h, HANDOVER_FD_RESOLV),
-	    .resolv_target = dirs_resolv_target(ETC_DIR),
-	    .syslog = handover_fd(h, HANDOVER_FD_SYSLOG),
-	    .uapi = HANDOVER_FD_UAPI};
-
-	pass_fd(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
-	if (h->sandbox.nfilter != 0)
-		h->layers |= PRIV_LAYER_SECCOMP;
-	if (h->sandbox.landlock != 0)
-		h->layers |= PRIV_LAYER_LANDLOCK;
-	else if (h->sandbox.nfilter != 0)
-		log_warnx("the kernel has no Landlock (Linux 5.13 with "
-			  "\"landlock\" in lsm=): continuing without it");
+	pass_pidfd(h, HANDOVER_FD_GOSSIP, h->child);
 }
 
 static void
@@ -234,68 +202,6 @@ start_hosts(struct handover *h, const char *priv)
 }
 
 static void
-append_rules(struct nft *file, const struct rules *r)
-{
-	if (r->head != NULL)
-		nft_append(file, r->head, r->len);
-}
-
-static void
-write_handover(
-    struct handover *h, const struct conf *c, const struct launch_access *a)
-{
-	const int fd = memfd_create("wesher-handover", MFD_CLOEXEC);
-	int err = fd == -1 ? -errno : 0;
-	struct nft file;
-
-	h->free_slot = a->free_slot;
-	if (a->psk != NULL)
-		memcpy(h->psk, a->psk, PSK_LEN);
-	nft_init(&file, h->pol.interface);
-	nft_append(&file, h, sizeof(*h));
-	h->at[HANDOVER_SIGNED_RULES] = (uint32_t)file.len;
-	append_rules(&file, &a->signed_rules);
-	h->at[HANDOVER_LOCAL_RULES] = (uint32_t)file.len;
-	append_rules(&file, &a->local);
-	h->at[HANDOVER_FORWARDING_CHAINS] = (uint32_t)file.len;
-	forwarding_chains(&file, &h->pol, h->user);
-	exit_off_chains(&file, h->pol.interface);
-	h->at[HANDOVER_FILTER_CHAINS] = (uint32_t)file.len;
-	filter_chains(&file, c);
-	h->at[HANDOVER_PARTS] = (uint32_t)file.len;
-	if (file.failed)
-		fatalx("out of memory");
-	memcpy(file.b, h, sizeof(*h));
-	if (err == 0)
-		err = file_overwrite(fd, file.b, file.len);
-	free(file.b);
-	if (err != 0)
-		fatalx("cannot pass on the options: %s", strerror(-err));
-	pass_fd(h, HANDOVER_FD_STRUCT, fd);
-}
-
-/* The last steps, after which the process can only execute wesher-priv. */
-static void
-hand_over(struct handover *h, const struct conf *c,
-    const struct launch_access *a, const struct runas *as)
-{
-	exit_off_prepare(&h->pol);
-	h->sandbox.caps = CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL);
-	/* The kernel binds WireGuard's port again whenever the link goes up. */
-	if (h->child != 0 && h->pol.wireguard_port < 1024)
-		h->sandbox.caps |= CAP_BIT(CAP_NET_BIND_SERVICE);
-	if (as->uid != 0)
-		h->layers |= PRIV_LAYER_USER;
-	else
-		privileges_drop_groups();
-	if (privileges_drop(as, h->sandbox.caps))
-		h->layers |= PRIV_LAYER_BOUND;
-	write_handover(h, c, a);
-	closefrom(HANDOVER_FD_END);
-	privileges_limit(HANDOVER_FD_END + SPARE_FDS);
-}
-
-static void
 begin_handover(struct handover *h, const struct conf *c)
 {
 	*h = (struct handover){.version = HANDOVER_VERSION, .size = sizeof(*h)};
@@ -307,7 +213,7 @@ begin_handover(struct handover *h, const struct conf *c)
 }
 
 void
-launch_remove(const struct conf *c, const char *priv)
+launch_remove(const struct conf *c, const struct launch *l)
 {
 	const struct runas as = privileges_user(0);
 	struct handover h;
@@ -317,10 +223,10 @@ launch_remove(const struct conf *c, const char *priv)
 	h.pol.ranges.uses_exit_node = false;
 	pass_fd(&h, HANDOVER_FD_PIDFILE,
 	    pidfile_lock(RUN_DIR, c->interface, HANDOVER_FD_LOCK));
-	start_hosts(&h, priv);
+	start_hosts(&h, l->priv);
 	if ((fd = userspace_connect(UAPI_DIR, c->interface, 0)) >= 0)
 		pass_fd(&h, HANDOVER_FD_UAPI, fd);
-	hand_over(&h, c, &(struct launch_access){0}, &as);
+	hand_over(&h, c, l, &as);
 }
 
 void
@@ -351,11 +257,10 @@ launch_prepare(const struct conf *c, const struct launch *from)
 	as = privileges_user(h.user);
 	open_files(&h);
 	start_hosts(&h, l.priv);
-	make_sandbox(&h);
 	/* Check before a userspace WireGuard is started: only wesher-priv would
 	 * remove its interface again. */
 	privileges_check();
 	pass_fd(&h, HANDOVER_FD_UAPI,
 	    userspace_prepare(c->interface, l.userspace, &h.made_link));
-	hand_over(&h, c, &l.access, &as);
+	hand_over(&h, c, &l, &as);
 }

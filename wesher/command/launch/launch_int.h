@@ -154,7 +154,7 @@ struct child {
 
 /*
  * Fork the gossip process. Returns its pid, or -1 (errno). The child waits for
- * wesher-priv's first record before it executes its program. It writes later
+ * wesher-policy's first record before it executes its program. It writes later
  * errors to the log pipe and exits with 127.
  */
 pid_t child_start(const struct child *c);
@@ -184,8 +184,7 @@ int dirs_resolv_target(const char *etcdir);
 
 /* What a start needs besides the options. */
 struct launch {
-	const char *priv; /* the path of wesher-priv */
-	const char *gossip; /* the path of wesher-gossip */
+	const char *priv, *policy, *gossip; /* the paths of the programs */
 	int conf_fd; /* becomes PRIV_FD_CONF of that process */
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
@@ -204,15 +203,23 @@ struct launch {
  * the process with a message.
  */
 void launch_prepare(const struct conf *c, const struct launch *l);
-/* The same for a wesher-priv, at the path priv, that only cleans up after a
- * crashed daemon. */
-void launch_remove(const struct conf *c, const char *priv);
+/* The same for a wesher-priv that only cleans up after a crashed daemon. */
+void launch_remove(const struct conf *c, const struct launch *l);
 
 /* Extract wesher-priv's options. */
 void launch_policy(const struct conf *c, struct policy *out);
-/* List the files whose change wesher-priv reports on SIGHUP. */
+/* List the files whose change wesher-policy reports on SIGHUP. */
 void launch_watch(struct handover *h, const struct launch *l,
     const char *etcdir, const char *keydir);
+
+/* handover.c */
+
+/* Move fd, unless it is -1, to the number that the programs expect. */
+void pass_fd(struct handover *h, enum handover_fd number, int fd);
+void pass_pidfd(struct handover *h, enum handover_fd number, pid_t child);
+/* Start wesher-policy. Afterwards this process can only execute wesher-priv. */
+void hand_over(struct handover *h, const struct conf *c, const struct launch *l,
+    const struct runas *as);
 
 /* policy_check.c */
 
@@ -287,7 +294,7 @@ void exit_off_chains(struct nft *n, const char *interface);
 
 /*
  * Start the wesher-hosts that belongs to the program priv. fds gets
- * wesher-priv's socket and the table file. If wesher-hosts cannot run, that is
+ * wesher-policy's socket and the table file. If wesher-hosts cannot run, that is
  * logged and its end of the socket is closed. Other errors end the process with
  * a message.
  */
@@ -333,25 +340,24 @@ int priv_files_rules(const char *dir, const char *interface);
 
 /* priv_rules.c */
 
-/* The process and descriptors that wesher-priv may use in its sandbox; -1 for a
- * missing descriptor. */
-struct priv_rules {
-	pid_t child; /* the only process that it may kill */
+/* The descriptors that wesher-policy may use in its sandbox; -1 for a missing one. */
+struct policy_rules {
 	int resolv; /* directory of resolv.conf */
 	int resolv_target; /* dirs_resolv_target() */
-	int syslog, uapi; /* sockets */
+	int syslog; /* a socket */
 };
 
 /* Compile the filter into out. Returns the Landlock ruleset, or -1 if the kernel has
  * no Landlock. fatal()s. */
-int priv_rules_make(const struct priv_rules *s, struct confinement *out);
+int priv_rules_make(struct confinement *out);
+int policy_rules_make(const struct policy_rules *s, struct confinement *out);
 /* The same for wesher-hosts, which will have the directory dir as descriptor
  * `number`. */
 int hosts_rules_make(int dir, int number, struct confinement *out);
 
-/* For tests: the filter for a struct priv_rules, or for a descriptor number, on
- * an architecture (0: this machine). The caller frees it. */
-struct filter *priv_rules_filter(uint32_t arch, const void *rules);
+/* For tests: the filters on an architecture (0: this machine). The caller frees them. */
+struct filter *priv_rules_filter(uint32_t arch, const void *unused);
+struct filter *policy_rules_filter(uint32_t arch, const void *rules);
 struct filter *hosts_rules_filter(uint32_t arch, const void *number);
 
 /* priv_task.c */

@@ -1,6 +1,6 @@
 /*
- * The last check of wesher-priv's options before the command hands them over.
- * They come from flags, variables, invitations and saved files, and wesher-priv
+ * The last check of wesher-policy's options before the command hands them over.
+ * They come from flags, variables, invitations and saved files, and wesher-policy
  * relies on them.
  */
 

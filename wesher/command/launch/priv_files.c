@@ -1,6 +1,6 @@
 /*
- * The files that wesher-priv writes. They belong to root, in a directory that
- * only root can enter, and wesher-priv inherits them as open descriptors. So it
+ * The files that wesher-priv and wesher-policy write. They belong to root, in a directory that
+ * only root can enter, and each inherits its own as open descriptors. So it
  * can change their content, but cannot create, replace or link a file there.
  */
 #include <errno.h>

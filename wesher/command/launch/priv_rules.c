@@ -1,5 +1,5 @@
 /*
- * The system call filters and Landlock rulesets of wesher-priv and
+ * The system call filters and Landlock rulesets of wesher-priv, wesher-policy and
  * wesher-hosts, which only load them: see SANDBOXES in wesher-priv(8).
  *
  * The lists have the calls that strace(1) showed for a start, peers over a
@@ -42,9 +42,7 @@ static const char *const common_calls[] = {
     "recvfrom", "sendto", "read", "close", "pread64", "pwrite64", "pwritev2",
     "fstat", "fstat64", "fsync", NULL};
 
-static const char *const priv_calls[] = {
-    /* waiting, also for both children */
-    "poll", "ppoll", "ppoll_time64", "wait4",
+static const char *const daemon_calls[] = {"poll", "ppoll", "ppoll_time64",
     /* netlink and the boundary */
     "recvmsg",
     /* the log, musl's stdio, detaching from the terminal */
@@ -99,28 +97,52 @@ hosts_rules_filter(uint32_t arch, const void *directory)
 	return f;
 }
 
-struct filter *
-priv_rules_filter(uint32_t arch, const void *rules)
+/* What wesher-priv and wesher-policy both need. */
+static struct filter *
+daemon_filter(uint32_t arch)
 {
-	const struct priv_rules *s = rules;
-	struct filter *f = common_filter(arch, priv_calls);
+	struct filter *f = common_filter(arch, daemon_calls);
 	int fd;
+
+	/* Detach from the terminal. */
+	for (fd = 0; f != NULL && fd <= 2; fd++) {
+		FILTER_IF(f, "dup2", 0, FILTER_EQ(1, fd));
+		FILTER_IF(f, "dup3", 0, FILTER_EQ(1, fd), FILTER_EQ(2, 0));
+	}
+	return f;
+}
+
+/* It can open nothing, so its two pidfds are all that it can ever signal. */
+struct filter *
+priv_rules_filter(uint32_t arch, const void *unused)
+{
+	struct filter *f = daemon_filter(arch);
+	int fd;
+
+	(void)unused;
+	if (f == NULL)
+		return NULL;
+	filter_allow(f, (const char *const[]){"wait4", NULL});
+	for (fd = HANDOVER_FD_GOSSIP; fd <= HANDOVER_FD_POLICY; fd++)
+		FILTER_IF(f, "pidfd_send_signal", 0, FILTER_EQ(0, fd),
+		    FILTER_EQ(1, SIGKILL));
+	FILTER_IF(f, "shutdown", 0, FILTER_EQ(0, HANDOVER_FD_UAPI));
+	return f;
+}
+
+struct filter *
+policy_rules_filter(uint32_t arch, const void *rules)
+{
+	const struct policy_rules *s = rules;
+	struct filter *f = daemon_filter(arch);
 
 	if (f == NULL)
 		return NULL;
 	if (s->resolv != -1)
 		FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->resolv),
 		    FILTER_OPEN(f, 2, RESOLV_OPEN_FLAGS));
-	FILTER_IF(f, "kill", 0, FILTER_EQ(0, s->child), FILTER_EQ(1, SIGKILL));
-	/* Detach from the terminal. */
-	for (fd = 0; fd <= 2; fd++) {
-		FILTER_IF(f, "dup2", 0, FILTER_EQ(1, fd));
-		FILTER_IF(f, "dup3", 0, FILTER_EQ(1, fd), FILTER_EQ(2, 0));
-	}
 	if (s->syslog != -1) /* to reconnect after a restart of syslogd(8) */
 		FILTER_IF(f, "connect", 0, FILTER_EQ(0, s->syslog));
-	if (s->uapi != -1)
-		FILTER_IF(f, "shutdown", 0, FILTER_EQ(0, s->uapi));
 	return f;
 }
 
@@ -151,7 +173,13 @@ compile_sandbox(struct filter *(*rules)(uint32_t, const void *),
 }
 
 int
-priv_rules_make(const struct priv_rules *s, struct confinement *out)
+priv_rules_make(struct confinement *out)
+{
+	return compile_sandbox(priv_rules_filter, NULL, NULL, 0, out);
+}
+
+int
+policy_rules_make(const struct policy_rules *s, struct confinement *out)
 {
 	struct landlock_dir dirs[2];
 	size_t n = 0;
@@ -162,7 +190,7 @@ priv_rules_make(const struct priv_rules *s, struct confinement *out)
 	if (s->resolv_target != -1)
 		dirs[n++] = (struct landlock_dir){
 		    s->resolv_target, LANDLOCK_READ_FILE};
-	return compile_sandbox(priv_rules_filter, s, dirs, n, out);
+	return compile_sandbox(policy_rules_filter, s, dirs, n, out);
 }
 
 int

@@ -14,6 +14,9 @@
 
 /* Returns the exit status of a child, or -1 if pid is -1 or the child was killed. */
 int process_wait(pid_t pid);
+/* Run fn in a child that has no terminal, and pass its output on. Returns its result,
+ * which has at most six bits, or -1. */
+int process_call(unsigned (*fn)(void *), void *arg);
 
 /* systemd.c */
 

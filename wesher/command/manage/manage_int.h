@@ -7,8 +7,6 @@
 
 /* process.c */
 
-/* Run fn in a child. Returns its result, which has at most six bits, or -1. */
-int process_call(unsigned (*fn)(void *), void *arg);
 /* Run fn in a process that outlives this one and its terminal, and pass its output on.
  * Only that process keeps the descriptor `handed`. Returns fn's result, or -1. */
 int process_detach(int (*fn)(void *), void *arg, int handed);

@@ -1,11 +1,13 @@
 /* The child processes of the commands that change the daemon. */
 #include <sys/wait.h>
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -43,18 +45,57 @@ process_wait(pid_t pid)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+/* Of a compromised child's escape sequences only colours may reach the terminal. */
+static void
+show_output(int from, FILE *terminal)
+{
+	FILE *in = fdopen(from, "r");
+	size_t size = 0;
+	char *line = NULL, *p;
+
+	while (in != NULL && getline(&line, &size, in) > 0) {
+		for (p = line; *p != '\0'; p++)
+			if (!isprint((unsigned char)*p) && *p != '\n' &&
+			    *p != '\t' &&
+			    (strncmp(p, "\033[", 2) != 0 ||
+				p[2 + strspn(p + 2, "0123456789;")] != 'm'))
+				*p = '?';
+		fputs(line, terminal);
+	}
+	free(line);
+	if (in != NULL)
+		fclose(in);
+}
+
+/* A child on root's terminal could read what root types, or type for root (TIOCSTI). */
+static bool
+leave_terminal(int output)
+{
+	int fd;
+
+	for (fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
+		if (isatty(fd) && dup2(output, fd) == -1)
+			return false;
+	closefrom(STDERR_FILENO + 1);
+	(void)setvbuf(stdout, NULL, _IOLBF, 0);
+	return setsid() != -1 && freopen("/dev/null", "r", stdin) != NULL;
+}
+
 int
 process_call(unsigned (*fn)(void *), void *arg)
 {
-	const pid_t pid = fork_child();
-	int status;
+	int fd[2], status;
+	pid_t pid;
 
-	if (pid == 0) {
-		closefrom(STDERR_FILENO + 1);
-		status = (int)fn(arg) | RESULT_MARK;
+	if (pipe(fd) == -1)
+		fatal("pipe");
+	if ((pid = fork_child()) == 0) {
+		status = leave_terminal(fd[1]) ? (int)fn(arg) | RESULT_MARK : 1;
 		(void)fflush(NULL);
 		_exit(status);
 	}
+	close(fd[1]);
+	show_output(fd[0], isatty(STDOUT_FILENO) ? stdout : stderr);
 	status = process_wait(pid);
 	return status != -1 && (status & RESULT_MARK) ? status & ~RESULT_MARK
 						      : -1;

@@ -1,6 +1,6 @@
 /*
  * Loads the saved access rules, for a start and for the commands; see wesher-priv(8), FILES.
- * wesher-priv writes the file, so rules count only if an administrator of this mesh has
+ * wesher-policy writes the file, so rules count only if an administrator of this mesh has
  * signed them; all others are treated as missing.
  *
  * A host that had rules and cannot read them uses default deny until a member sends it
@@ -184,7 +184,7 @@ save_required_version(const char *interface, uint32_t version)
 }
 
 /*
- * Record in the ledger that this host has rules. wesher-priv does so when it receives
+ * Record in the ledger that this host has rules. wesher-policy does so when it receives
  * rules, which leaves out an invitation, the rules file of an earlier release, and a
  * removed ledger.
  */
@@ -250,7 +250,7 @@ load_signed_rules(
 		    ": this host is default deny until a member gives it the "
 		    "rules",
 		    c->interface);
-	/* Once this host has the required version, wesher-priv refuses older versions
+	/* Once this host has the required version, wesher-policy refuses older versions
 	 * anyway. And a version has no more authority than the key that signed it. */
 	was_required = s.required;
 	if (s.signed_rules.version >= s.required || s.is_foreign)

@@ -1,7 +1,7 @@
 /*
  * Whose signature on saved access rules counts: that of an administrator, or of a former
  * administrator whose successor is one. The ledger cannot tell who was an administrator,
- * because wesher-priv writes it, and any key can sign that an administrator succeeds it. So
+ * because wesher-policy writes it, and any key can sign that an administrator succeeds it. So
  * each start lists the retired keys in a file that only root writes.
  */
 #include <errno.h>

@@ -23,7 +23,7 @@ struct addrs;
  * they change. */
 
 struct underlay {
-	struct priv_net net; /* this host's addresses, from wesher-priv */
+	struct priv_net net; /* this host's addresses, from wesher-policy */
 	struct ipaddr announced; /* len 0: none yet */
 	struct ipaddr observed; /* as members see this host; len 0: unknown */
 	struct ipaddr other; /* an address of the other family; len 0: none */
@@ -62,7 +62,7 @@ struct underlay {
 	bool retest_nat, reconnect;
 };
 
-/* wesher-priv has read this host's addresses: choose the one to announce. */
+/* wesher-policy has read this host's addresses: choose the one to announce. */
 void
 underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net);
 /* Set the addresses at which the sockets accept packets. */
@@ -142,12 +142,12 @@ void candidates_init(
 struct overlay_addr {
 	struct ipaddr addr; /* len 0: none yet */
 	uint8_t attempt; /* the index of addr among the name's candidates */
-	uint8_t requested; /* the attempt last requested from wesher-priv */
+	uint8_t requested; /* the attempt last requested from wesher-policy */
 	bool moving; /* a request for a different address is pending */
-	/* The first address that wesher-priv refused, and its error. */
+	/* The first address that wesher-policy refused, and its error. */
 	struct ipaddr skipped;
 	int skipped_error;
-	bool refusal_logged; /* a refusal by wesher-priv was logged */
+	bool refusal_logged; /* a refusal by wesher-policy was logged */
 	int64_t retry_at; /* when to repeat the request; or NEVER */
 	bool chosen; /* the address is chosen, so joins need no probe */
 	/* A member has answered a probe, so the address can be chosen. */
@@ -160,7 +160,7 @@ struct overlay_addr {
 	struct candidates *candidates; /* NULL unless a choice is under way */
 };
 
-/* Request the first address from wesher-priv, after its HELLO. */
+/* Request the first address from wesher-policy, after its HELLO. */
 void overlay_addr_start(struct addrs *addrs, int64_t now);
 void overlay_addr_result(
     struct addrs *addrs, int64_t now, const struct priv_result *r);

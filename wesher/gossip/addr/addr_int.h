@@ -20,7 +20,7 @@ enum candidate_use {
 	CANDIDATE_OWNER_FAILED,
 	CANDIDATE_WORSE_CLAIM, /* claimed, but this host's claim is better */
 	CANDIDATE_BETTER_CLAIM, /* claimed, and the member's claim is better */
-	CANDIDATE_UNUSABLE /* wesher-priv refused it, or no host may have it */
+	CANDIDATE_UNUSABLE /* wesher-policy refused it, or no host may have it */
 };
 
 /* Record a claim. An address that is not a candidate is ignored. */
@@ -43,7 +43,7 @@ int overlay_first_usable(const struct ipnet *net, const char *name,
 
 /* overlay_addr.c */
 
-/* Ask wesher-priv for the candidate address with this index. The address
+/* Ask wesher-policy for the candidate address with this index. The address
  * changes when the request is granted. */
 void overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt);
 /* Repeat the last request, with the present self->wgport_requested. */

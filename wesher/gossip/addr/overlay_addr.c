@@ -1,9 +1,9 @@
 /*
- * This host's overlay address, in the gossip process. wesher-priv derives it
+ * This host's overlay address, in the gossip process. wesher-policy derives it
  * from the host name and the attempt that this file requests, so the gossip
  * process cannot name an address. A probe chooses the attempt before a join.
  * overlay_conflict.c chooses a different one when a member claims the same
- * address. With --overlay-addr, wesher-priv grants that address for any
+ * address. With --overlay-addr, wesher-policy grants that address for any
  * attempt.
  */
 #include <errno.h>

@@ -1,11 +1,11 @@
 /*
- * How the gossip process follows this host's addresses. wesher-priv reads them
+ * How the gossip process follows this host's addresses. wesher-policy reads them
  * from the kernel; members have no influence on them.
  *
  * To move, this host leaves under the old address and returns under the new one
  * (swim.h), which takes two seconds. The tunnels do not wait for it: this host
  * sends into each of them at once, and the other ends follow by WireGuard's
- * roaming. Until wesher-priv reports the change, packets to the new address are
+ * roaming. Until wesher-policy reports the change, packets to the new address are
  * dropped and answers go to the old one. That costs at most one probe, which is
  * repeated by TCP before a member is suspected.
  */
@@ -249,7 +249,7 @@ clear_stale_observed_addr(struct addrs *addrs, const struct priv_net *before)
 	underlay->retest_nat = true;
 }
 
-/* wesher-priv takes a different port if the requested one is in use. */
+/* wesher-policy takes a different port if the requested one is in use. */
 static void
 update_wgport(struct addrs *addrs, uint16_t port)
 {
@@ -299,7 +299,7 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 	underlay_update_filter(addrs);
 }
 
-/* wesher-priv does not change the endpoint of a recently used tunnel. After a
+/* wesher-policy does not change the endpoint of a recently used tunnel. After a
  * change of address, that endpoint may be wrong at both ends. */
 void
 underlay_follow_up(struct addrs *addrs, int64_t now)

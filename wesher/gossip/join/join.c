@@ -14,7 +14,7 @@
 
 /* The saved members are tried this long after the hosts of --join. */
 #define SAVED_MEMBERS_DELAY (5 * US_PER_S)
-/* After a join, the announcement waits at most this long for wesher-priv to set
+/* After a join, the announcement waits at most this long for wesher-policy to set
  * the tunnels. */
 #define ANNOUNCE_TIMEOUT (2 * US_PER_S)
 

@@ -40,7 +40,7 @@ struct key_conflict {
 	bool rekey_requested; /* a new key is requested at most once in a run */
 };
 
-/* wesher-priv has answered the request for a new WireGuard key. */
+/* wesher-policy has answered the request for a new WireGuard key. */
 void key_conflict_result(
     struct join *join, int64_t now, const struct priv_result *r);
 

@@ -90,7 +90,7 @@ mesh_forget(
 		m->forgetting = false;
 	}
 	/*
-	 * Remove the unreachable route last: wesher-priv must remove the tunnel
+	 * Remove the unreachable route last: wesher-policy must remove the tunnel
 	 * first.
 	 */
 	known = unreachable_forget(&m->routes, name) || known;

@@ -1,4 +1,4 @@
-/* Asks wesher-priv about this host, and collects the answer: wesher-priv(8), INSPECT. */
+/* Asks wesher-policy about this host, and collects the answer: wesher-priv(8), INSPECT. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * join/, trust/, rules/, routes/) and decides in which order they run.
  *
  * The order of a join: learn the members, request their tunnels, wait for
- * wesher-priv's answers, and only then announce this host to them. A member
+ * wesher-policy's answers, and only then announce this host to them. A member
  * that hears of this host sends into its tunnel, so this end must be ready.
  */
 #include <errno.h>
@@ -209,7 +209,7 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 		       r->request == PRIV_PEER_DEL || r->request == PRIV_STATS))
 		peers_result(m->self.peers, now, r);
 	else if (r->error != 0)
-		log_debug("wesher-priv: %s: %s", priv_type_name(r->request),
+		log_debug("wesher-policy: %s: %s", priv_type_name(r->request),
 		    priv_reason(r->error));
 	mesh_follow_up(m, now);
 }

@@ -4,7 +4,7 @@
 /*
  * The mesh combines the modules from self/ to routes/ into one state machine,
  * which gossip/ or the simulator drives. The time is passed in, and output goes
- * through struct self_ops. The mesh starts once wesher-priv has sent this
+ * through struct self_ops. The mesh starts once wesher-policy has sent this
  * host's key and overlay address, and the host has an address to announce.
  */
 #include <stdbool.h>
@@ -28,13 +28,13 @@ struct mesh *
 mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
 void mesh_free(struct mesh *m);
 
-/* Restore the signed access rules that wesher-priv has loaded. Call this first. */
+/* Restore the signed access rules that wesher-policy has loaded. Call this first. */
 void mesh_restore_rules(struct mesh *m, const uint8_t *b, size_t len);
 /* The same for the compiled --rules-file. */
 void mesh_keep_local_rules(struct mesh *m, const uint8_t *b, size_t len);
 /* Before READY: request the unreachable routes for the addresses of earlier runs. */
 void mesh_prepare(struct mesh *m);
-/* One handler for each record that wesher-priv sends. */
+/* One handler for each record that wesher-policy sends. */
 void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
 void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
@@ -80,7 +80,7 @@ struct mesh_view {
 };
 void mesh_view(struct mesh *m, struct mesh_view *v);
 /*
- * May PRIV_STATS be requested yet? wesher-priv terminates this process if the
+ * May PRIV_STATS be requested yet? wesher-policy terminates this process if the
  * request comes too early.
  */
 bool mesh_may_request_stats(const struct mesh *m);

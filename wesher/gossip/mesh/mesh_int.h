@@ -60,7 +60,7 @@ struct drop {
 	uint64_t packets;
 };
 
-/* What wesher-priv has answered to INSPECT. All arrays are malloc'ed. */
+/* What wesher-policy has answered to INSPECT. All arrays are malloc'ed. */
 struct inspection {
 	struct dump_buffer {
 		uint8_t *b;
@@ -112,11 +112,11 @@ struct mesh {
 	json_t *findings; /* of the last `wesher doctor`, or NULL */
 	int64_t findings_expire;
 	struct member_view views[MEMBER_VIEWS_MAX];
-	/* Failed requests to wesher-priv by errno. Slot 0 counts all other
+	/* Failed requests to wesher-policy by errno. Slot 0 counts all other
 	 * values. */
 	uint32_t errors[MESH_ERRNO_SLOTS];
 
-	int64_t alive_at; /* when the next ALIVE goes to wesher-priv */
+	int64_t alive_at; /* when the next ALIVE goes to wesher-policy */
 	/* The earliest time to notify the modules of changed members again. */
 	int64_t changed_at;
 	/* Members that run Go wesher see the change too, and will replace their

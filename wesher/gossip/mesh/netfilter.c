@@ -1,5 +1,5 @@
 /*
- * Reads netfilter's answers, which wesher-priv passes on unparsed: the packets that the
+ * Reads netfilter's answers, which wesher-policy passes on unparsed: the packets that the
  * access rules have dropped, and the usage of the conntrack table.
  */
 #include <endian.h>

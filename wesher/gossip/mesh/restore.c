@@ -87,7 +87,7 @@ may_restore(const struct mesh *m)
 	if (m->self.wgport != m->addrs.underlay.net.wgport &&
 	    m->self.tunnel_only)
 		return false;
-	/* With admission, wesher-priv must have confirmed default deny. */
+	/* With admission, wesher-policy must have confirmed default deny. */
 	return m->trust.admins.n == 0 ||
 	       (m->ruleset.filter & PRIV_FILTER_DENIES);
 }

@@ -163,7 +163,7 @@ report_ticket_name(void *list, const char *name, const char *where)
 	    where);
 }
 
-/* At every start, wesher-priv needs a moment to report the addresses. */
+/* At every start, wesher-policy needs a moment to report the addresses. */
 static void
 report_no_network(struct mesh *m)
 {

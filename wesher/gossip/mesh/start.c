@@ -1,5 +1,5 @@
 /*
- * The start of the mesh, in the gossip process. wesher-priv sends this host's
+ * The start of the mesh, in the gossip process. wesher-policy sends this host's
  * name, WireGuard key, overlay address and underlay addresses. The saved
  * members are the only input that members could influence, and they were
  * checked when the state was read.
@@ -303,7 +303,7 @@ void
 mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 {
 	if (h->version != PRIV_VERSION)
-		fatalx("wesher-priv is of another version: install both "
+		fatalx("wesher-policy is of another version: install both "
 		       "programs from one");
 	if (!check_name(h->name, h->namelen))
 		fatalx("host name: expected 1 to 255 bytes without control "
@@ -323,7 +323,7 @@ mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 		log_info("found %u tunnels of an earlier run"
 			 "\tevent=adopted tunnels=%u",
 		    h->adopted, h->adopted);
-	/* wesher-priv expects ALIVE even before the mesh starts. */
+	/* wesher-policy expects ALIVE even before the mesh starts. */
 	m->alive_at = now;
 	/* The saved members may include one with this host's name. */
 	(void)unreachable_forget(&m->routes, m->self.name);

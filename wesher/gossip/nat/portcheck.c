@@ -21,7 +21,7 @@
 #define PING_INTERVAL	US_PER_S
 #define CHECK_TIMEOUT	(3 * US_PER_S)
 #define HANDSHAKE_DELAY US_PER_S
-/* wesher-priv gets this long to send the counters of the tunnels. */
+/* wesher-policy gets this long to send the counters of the tunnels. */
 #define COUNTERS_DELAY (200 * US_PER_MS)
 
 static void

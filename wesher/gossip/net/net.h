@@ -3,7 +3,7 @@
 
 /*
  * The gossip process's sockets: membership traffic over UDP and TCP, the
- * connection to wesher-priv, name resolution, and the timer of the event loop.
+ * connection to wesher-policy, name resolution, and the timer of the event loop.
  * This folder knows nothing about members; gossip/ connects it to the mesh.
  */
 #include <sys/socket.h>
@@ -158,9 +158,9 @@ int net_share_stream(void);
  */
 
 struct priv_client_handler {
-	/* Handle a record. Returns false if wesher-priv never sends its type. */
+	/* Handle a record. Returns false if wesher-policy never sends its type. */
 	bool (*record)(const union priv_msg *m);
-	/* wesher-priv has exited, or has sent a malformed record. */
+	/* wesher-policy has exited, or has sent a malformed record. */
 	void (*gone)(const char *why);
 };
 
@@ -305,7 +305,7 @@ struct local_filter {
 	bool ready; /* false until it is filled in: all is allowed */
 	uint32_t ifindex; /* index of the WireGuard interface */
 	bool bound; /* --bind-addr is set, so the kernel filters */
-	bool all; /* The host has more addresses than wesher-priv can list. */
+	bool all; /* The host has more addresses than wesher-policy can list. */
 	struct ipaddr overlay; /* accepted only through a tunnel */
 	bool tunnels; /* TCP is accepted through tunnels, not only UDP. */
 	struct ipaddr addr[LOCAL_FILTER_MAX];

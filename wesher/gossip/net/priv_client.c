@@ -1,5 +1,5 @@
 /*
- * The gossip process's connection to wesher-priv, which is trusted. A record of
+ * The gossip process's connection to wesher-policy, which is trusted. A record of
  * the wrong size means that the two programs have different versions. Both then
  * exit, and the tunnels stay up.
  */
@@ -47,19 +47,19 @@ on_read(evutil_socket_t fd, short what, void *arg)
 		if (n == -1 && (errno == EAGAIN || errno == EINTR))
 			return;
 		if (n <= 0) {
-			client.h.gone(
-			    n == 0 ? "wesher-priv has ended" : strerror(errno));
+			client.h.gone(n == 0 ? "wesher-policy has ended"
+					     : strerror(errno));
 			return;
 		}
 		if ((size_t)n < sizeof(m.h) ||
 		    (size_t)n != priv_type_size(m.h.type)) {
 			client.h.gone(
-			    "record of the wrong size from wesher-priv: "
+			    "record of the wrong size from wesher-policy: "
 			    "install both programs in one version");
 			return;
 		}
 		if (!client.h.record(&m))
-			client.h.gone("unexpected record from wesher-priv");
+			client.h.gone("unexpected record from wesher-policy");
 	}
 }
 
@@ -95,7 +95,7 @@ priv_request(union priv_msg *m, enum priv_type type)
 	struct queued_request *q = malloc(sizeof(*q));
 
 	if (q == NULL) {
-		log_warn("request to wesher-priv");
+		log_warn("request to wesher-policy");
 		return 0;
 	}
 	if (++client.seq == 0)

@@ -242,7 +242,7 @@ may_take_addr(
 	struct addr_claim a, b;
 
 	/*
-	 * wesher-priv gives an address to a different key only after all
+	 * wesher-policy gives an address to a different key only after all
 	 * sessions of the former key have expired. A member that returns before
 	 * then gets its address back.
 	 */

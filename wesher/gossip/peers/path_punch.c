@@ -22,7 +22,7 @@
 #define ENDPOINT_WAIT_STEPS    20
 #define ENDPOINT_WAIT_INTERVAL (40 * US_PER_MS)
 /* The offering end delays its punch by this margin, since the answering end
- * needs a moment to punch through wesher-priv. */
+ * needs a moment to punch through wesher-policy. */
 #define SYNC_MARGIN	  (5 * US_PER_MS)
 #define SECOND_TURN_DELAY (3 * US_PER_S)
 /* SYNC_MARGIN favours the answering end. This delay makes the ends swap the

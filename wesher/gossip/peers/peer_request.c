@@ -1,5 +1,5 @@
 /*
- * Requests to wesher-priv about tunnels, and its answers, in the gossip
+ * Requests to wesher-policy about tunnels, and its answers, in the gossip
  * process. An answer refers to the tunnel that was sent, which may no longer be
  * wanted. A refused request is repeated later.
  */
@@ -84,7 +84,7 @@ send_set(struct peers *ps, struct peer *p)
 	memcpy(m.key, p->want.key, WG_KEY_LEN);
 	if (p->applied && has_lost_session(p))
 		p->req.reset = true;
-	/* wesher-priv resets the session if the old key equals the new one. */
+	/* wesher-policy resets the session if the old key equals the new one. */
 	if (p->was_applied && !old_key_is_reused(ps, p) &&
 	    (p->req.reset || memcmp(p->have.key, p->want.key, WG_KEY_LEN) != 0))
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);

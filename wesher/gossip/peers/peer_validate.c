@@ -1,7 +1,7 @@
 /*
  * Whether a member may have a tunnel: wesher-protocol(7), NODE METADATA and
  * OVERLAY ADDRESSES. Its metadata is hostile, since a malicious member can
- * announce anything. A refusal affects only that member's tunnel. wesher-priv
+ * announce anything. A refusal affects only that member's tunnel. wesher-policy
  * checks again and derives the address itself.
  */
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
  * Turns members into WireGuard peers, in the gossip process. For each member it
- * tracks what is wanted, what wesher-priv was asked for, and what wesher-priv
+ * tracks what is wanted, what wesher-policy was asked for, and what wesher-policy
  * confirmed. A changed member causes one small request; the peers are never
  * replaced as a whole.
  *
@@ -9,7 +9,7 @@
  * - hold_down.c: does a member that failed or left keep its tunnel for now?
  * - peer_validate.c: may the member have a tunnel with what it announces?
  * - addr_owner.c: does a different member own its address or key?
- * - peer_request.c: ask wesher-priv for what is wanted.
+ * - peer_request.c: ask wesher-policy for what is wanted.
  * - tunnel.c: bring the tunnel up, and keep it working.
  */
 #include <stdlib.h>
@@ -20,7 +20,7 @@
 /* More blocked peers than this are checked only once a second. */
 #define BLOCKED_THRESHOLD 64
 /* When an address or key changes owner, the new owner waits this long for the
- * former owner's request to wesher-priv to finish. */
+ * former owner's request to wesher-policy to finish. */
 #define HANDOVER_TIMEOUT  (250 * US_PER_MS)
 #define TICK_INTERVAL_MIN (50 * US_PER_MS) /* above LARGE_MESH_THRESHOLD */
 

@@ -1,12 +1,12 @@
 /*
  * peers/ turns members into WireGuard peers, and finds a path for each tunnel:
  * direct, through a relay, or over TCP. It tracks which tunnels are wanted and
- * which wesher-priv has confirmed, and requests the difference. It does no I/O:
+ * which wesher-policy has confirmed, and requests the difference. It does no I/O:
  * the caller passes the time, and requests and datagrams leave through struct
  * peers_ops.
  *
  * Start with peers_new(). peers_update() takes news about a member,
- * peers_result() and peers_stat() take the answers of wesher-priv, and
+ * peers_result() and peers_stat() take the answers of wesher-policy, and
  * peers_tick() runs the timers.
  */
 #ifndef WESHER_GOSSIP_PEERS_PEERS_H
@@ -72,7 +72,7 @@ struct peer_candidate {
 	enum peers_outcome {
 		PEERS_OUTCOME_UNTRIED,
 		PEERS_OUTCOME_SILENT,
-		PEERS_OUTCOME_REFUSED, /* by wesher-priv */
+		PEERS_OUTCOME_REFUSED, /* by wesher-policy */
 		PEERS_OUTCOME_ANSWERED,
 		PEERS_OUTCOME_IN_USE
 	} outcome;
@@ -81,7 +81,7 @@ struct peer_candidate {
 /* All callbacks are required. */
 struct peers_ops {
 	/*
-	 * These send a request to wesher-priv and return its sequence number,
+	 * These send a request to wesher-policy and return its sequence number,
 	 * or 0 when out of memory. The answer to stats goes to peers_stat(),
 	 * the other answers go to peers_result().
 	 */
@@ -149,7 +149,7 @@ struct peers_config {
 /* Why a member has no tunnel. */
 enum peer_why {
 	PEER_OK, /* the member has a tunnel */
-	PEER_PENDING, /* wesher-priv has not confirmed the tunnel yet */
+	PEER_PENDING, /* wesher-policy has not confirmed the tunnel yet */
 	PEER_GONE, /* the member has failed or left */
 	PEER_NO_META, /* it has not announced any metadata yet */
 	PEER_BAD_META, /* its metadata cannot be decoded */
@@ -165,7 +165,7 @@ enum peer_why {
 	PEER_NO_FAMILY, /* this host lacks IPv4 or IPv6 */
 	/* This host is behind NAT, which the member does not support. */
 	PEER_NO_NAT_SUPPORT,
-	PEER_REFUSED /* by wesher-priv or the kernel */
+	PEER_REFUSED /* by wesher-policy or the kernel */
 };
 
 /* peers.c */
@@ -201,7 +201,7 @@ void peers_recheck(struct peers *ps, int64_t now);
 /* This host's WireGuard key has changed. */
 void peers_set_self_key(
     struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
-/* Repeat refused requests at once, since wesher-priv may accept them now. */
+/* Repeat refused requests at once, since wesher-policy may accept them now. */
 void peers_retry(struct peers *ps, int64_t now);
 /* m is about to be freed. forgotten_by_operator is true if `wesher forget`
  * removed it. */
@@ -212,18 +212,18 @@ int64_t peers_deadline(const struct peers *ps);
 
 /* peer_request.c */
 
-/* Request m's tunnel again, since wesher-priv may have removed it. */
+/* Request m's tunnel again, since wesher-policy may have removed it. */
 void peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m);
 /* Repeat the request for m's tunnel without disturbing it, because m's
  * signatures or its claim to its name have changed. */
 void peers_resend(struct peers *ps, int64_t now, const struct member *m);
-/* Answers of wesher-priv. */
+/* Answers of wesher-policy. */
 void peers_result(struct peers *ps, int64_t now, const struct priv_result *r);
 /* No request is queued or unanswered. */
 bool peers_settled(const struct peers *ps);
 /*
  * Mark the requests that are queued or unanswered, and test later whether
- * wesher-priv has answered all of them.
+ * wesher-policy has answered all of them.
  */
 void peers_mark_requests(struct peers *ps);
 bool peers_marked_answered(const struct peers *ps);
@@ -287,7 +287,7 @@ bool peers_want_addr(const struct peers *ps, const struct ipaddr *a);
 /* Does the member announce an offer of subnet routes or devices? */
 bool peers_has_offer(const struct member *m);
 
-/* A member's tunnel, as wesher-priv has confirmed it. */
+/* A member's tunnel, as wesher-policy has confirmed it. */
 struct peers_tunnel {
 	bool is_set; /* if false, the other fields are zero */
 	uint8_t key[WG_KEY_LEN];

@@ -46,7 +46,7 @@ struct tunnel {
 	bool is_static; /* addr is from --overlay-addr, not from the name */
 };
 
-/* Are both tunnels the same for wesher-priv and WireGuard? */
+/* Are both tunnels the same for wesher-policy and WireGuard? */
 bool tunnel_eq(const struct tunnel *a, const struct tunnel *b);
 
 /* Has the member created its interface again, and so lost the session? */
@@ -136,7 +136,7 @@ bool hold_down_tick(struct peers *ps, struct peer *p);
 /* A refused request is repeated after this delay, which doubles each time. */
 #define RETRY_DELAY_MIN (5 * US_PER_S)
 
-/* The request to wesher-priv for one peer. A peer has only one at a time. */
+/* The request to wesher-policy for one peer. A peer has only one at a time. */
 struct peer_request {
 	TAILQ_ENTRY(peer) entry; /* in `queue` or in `in_flight` */
 	enum { REQ_NONE, REQ_QUEUED, REQ_SET, REQ_DEL } state;
@@ -165,7 +165,7 @@ struct peer_requests {
 	int64_t stats_at; /* when counters were last requested */
 	int64_t stats_done_at; /* when the last of the counters arrived */
 	uint32_t stats_seq;
-	/* wesher-priv was busy with a different request for counters. */
+	/* wesher-policy was busy with a different request for counters. */
 	bool stats_refused;
 };
 
@@ -177,12 +177,12 @@ void peer_enqueue(struct peers *ps, struct peer *p);
 void peer_retry(struct peers *ps, struct peer *p);
 /* Send queued requests, as far as the limit of unanswered ones allows. */
 void peer_send_requests(struct peers *ps);
-/* Have wesher-priv remove the peer and add it in one step. */
+/* Have wesher-policy remove the peer and add it in one step. */
 void peer_reset(struct peers *ps, struct peer *p);
 
 /* liveness.c */
 
-/* wesher-priv answers from counters that are up to 20 ms old. */
+/* wesher-policy answers from counters that are up to 20 ms old. */
 #define COUNTERS_AGE_MAX (25 * US_PER_MS)
 
 /* What the counters of a tunnel have shown. Traffic is more than keepalives. */
@@ -312,7 +312,7 @@ path_candidates_next_ipv4(struct path_candidates *all);
 /* Is there a candidate at this address, with any port? */
 bool path_candidates_have_addr(
     const struct path_candidates *all, const struct ipaddr *ip);
-/* Record that the tunnel works at this endpoint, or that wesher-priv has
+/* Record that the tunnel works at this endpoint, or that wesher-policy has
  * refused the endpoint. */
 void
 path_candidates_worked(struct path_candidates *all, const struct ipport *at);
@@ -554,7 +554,7 @@ struct path {
 	struct ipport endpoint; /* as requested last; ip.len 0: none */
 	bool has_old_endpoint; /* the kernel still has an earlier endpoint */
 	uint16_t tag; /* the tag of the candidate in `endpoint`, or 0 */
-	bool endpoint_pending; /* wesher-priv has not set `endpoint` yet */
+	bool endpoint_pending; /* wesher-policy has not set `endpoint` yet */
 	bool reset_pending; /* the next request also ends the session */
 	/* Once `endpoint` is set, a ping is sent and the next step waits this
 	 * long; 0: no ping. */
@@ -636,9 +636,9 @@ void path_update(struct peers *ps, struct peer *p, const struct peer *old,
 void path_restart(struct peers *ps, struct peer *p, bool goes_first);
 /* As peers_self_moved(), for one tunnel. */
 void path_self_moved(struct peers *ps, struct peer *p, bool move_is_certain);
-/* wesher-priv has set p's tunnel. fresh means that it has no session. */
+/* wesher-policy has set p's tunnel. fresh means that it has no session. */
 void path_applied(struct peers *ps, struct peer *p, bool fresh);
-/* wesher-priv has refused the request. Returns true if it objected to the
+/* wesher-policy has refused the request. Returns true if it objected to the
  * endpoint that the path search chose. */
 bool path_refused(struct peers *ps, struct peer *p, int error);
 void path_tick(struct peers *ps, struct peer *p);
@@ -674,7 +674,7 @@ void path_skip_backoff(struct peers *ps, struct peer *p);
 /* The other end is searching: leave the endpoint alone for a while. */
 void path_yield(struct peers *ps, struct peer *p);
 /*
- * Have wesher-priv set the endpoint. Unless ping_wait is 0, a ping is sent once
+ * Have wesher-policy set the endpoint. Unless ping_wait is 0, a ping is sent once
  * it is set, and the next step follows after ping_wait. Returns NEVER, so that
  * a step can return the result.
  */
@@ -772,20 +772,20 @@ void tunnel_report_path(const struct peers *ps, const struct peer *p);
 void tunnel_report_outage(struct peers *ps, struct peer *p);
 /* p's counters were read. */
 void tunnel_events_stat(struct peers *ps, struct peer *p);
-/* wesher-priv has sent all counters. */
+/* wesher-policy has sent all counters. */
 void tunnel_events_stats_done(struct peers *ps);
 
 /* peers.c */
 
 /* With more peers than this, work is spread in time and batched. */
 #define LARGE_MESH_THRESHOLD 64
-/* wesher-priv reserves an address for its old key until that key's sessions
+/* wesher-policy reserves an address for its old key until that key's sessions
  * have expired. */
 #define TOMBSTONE_LIFETIME (PEER_SESSION_LIFETIME * US_PER_S)
 
 /*
  * The WireGuard peer of one member. It outlives a forgotten member as a
- * tombstone, because wesher-priv reserves the address for the old key. If the
+ * tombstone, because wesher-policy reserves the address for the old key. If the
  * name returns with a new key, the request must name the old one.
  */
 struct peer {

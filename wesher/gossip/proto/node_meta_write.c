@@ -185,13 +185,13 @@ static uint8_t *
 put_value(uint8_t *out, const struct meta *m)
 {
 	uint8_t b[META_MAX], *p = bytes_put(b, "\xff\x82", 2);
-	char text[KEY_TEXT + 1];
+	char text[META_KEY_TEXT_LEN + 1];
 
 	p = put_overlay(p, m);
 	if (m->has_pubkey) {
 		sodium_bin2base64(
 		    text, sizeof(text), m->pubkey, sizeof(m->pubkey), BASE64);
-		p = put_field(p, 1, text, KEY_TEXT);
+		p = put_field(p, 1, text, META_KEY_TEXT_LEN);
 	}
 	if (m->has_ext)
 		p = put_extension(p, m);

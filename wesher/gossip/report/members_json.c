@@ -76,7 +76,7 @@ count_expelled(const struct trust *trust)
 }
 
 /* Lists the hosts that joined with a ticket and whose name gives them no rights
- * in wesher-priv. */
+ * in wesher-policy. */
 static json_t *
 names_without_rights(const struct trust *trust)
 {

@@ -1,6 +1,6 @@
 /*
- * Chooses a subnet router for each prefix, in the gossip process, and asks wesher-priv for
- * the differences. Offers may be hostile: wesher-priv checks each request against the options.
+ * Chooses a subnet router for each prefix, in the gossip process, and asks wesher-policy for
+ * the differences. Offers may be hostile: wesher-policy checks each request against the options.
  * A router keeps its prefix as long as it works, also over a restart of this host.
  */
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 #include "wesher/gossip/routes/routes_int.h"
 #include "wesher/gossip/ruleset/ruleset.h"
 
-/* Track more prefixes than wesher-priv installs, so that the excess can be reported as
+/* Track more prefixes than wesher-policy installs, so that the excess can be reported as
  * refused. */
 #define ROUTES_KNOWN_MAX (2 * PREFIXES_MAX)
 /* After a restart, wait this long for the previously used subnet router before failing

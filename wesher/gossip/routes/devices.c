@@ -1,5 +1,5 @@
 /*
- * Asks wesher-priv to configure the devices (plain WireGuard clients) that gateways
+ * Asks wesher-policy to configure the devices (plain WireGuard clients) that gateways
  * advertise. Runs in the gossip process. A gateway chooses its devices' names and
  * keys, and may be hostile. So in a conflict, members and previously known devices
  * win.
@@ -231,7 +231,7 @@ report_device(
 		    d->id.name, device_gateway_name(routes, d));
 }
 
-/* If a member has taken the key, wesher-priv replaces the device by itself. */
+/* If a member has taken the key, wesher-policy replaces the device by itself. */
 static void
 release_device(struct routes *routes, struct device *d)
 {

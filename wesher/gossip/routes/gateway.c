@@ -280,7 +280,7 @@ gateway_result(struct routes *routes, const struct device *d)
 }
 
 /* Fail a waiting `wesher device add` if its device was removed or rejected, since no
- * reply from wesher-priv will complete the command. */
+ * reply from wesher-policy will complete the command. */
 void
 gateway_check_pending_add(struct routes *routes)
 {
@@ -351,7 +351,7 @@ gateway_stat(struct routes *routes, const struct priv_stat *s)
 
 	if (saved == NULL)
 		return;
-	/* wesher-priv gives no member the address of an endpoint, so a device could
+	/* wesher-policy gives no member the address of an endpoint, so a device could
 	 * lock a member out with an endpoint in the overlay network. */
 	if (priv_ep_from(&at, &s->endpoint) && check_endpoint(&at) &&
 	    !ipnet_contains(&routes->conf->overlay, &at.ip) &&

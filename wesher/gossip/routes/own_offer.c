@@ -14,7 +14,7 @@
 /* A member that has a standby probes its router every two seconds. */
 #define CHOSEN_TIMEOUT (7 * US_PER_S)
 
-/* An IPv4 gateway for devices needs no global sysctl, because wesher-priv can enable
+/* An IPv4 gateway for devices needs no global sysctl, because wesher-policy can enable
  * IPv4 forwarding per interface. */
 const char *
 own_offer_missing_sysctl(const struct routes *routes)

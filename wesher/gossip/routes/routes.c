@@ -1,6 +1,6 @@
 /*
  * The entry points of routes/, in the gossip process. Events only note that something has
- * changed. One update then compares all offers with what wesher-priv was asked for.
+ * changed. One update then compares all offers with what wesher-policy was asked for.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 /*
  * Destinations behind members, in the gossip process. Each subnet router, exit node and
  * gateway announces an offer, which lists its prefixes and devices. This folder fetches the
- * offers, chooses among them, and requests routes and devices from wesher-priv. It also keeps
+ * offers, chooses among them, and requests routes and devices from wesher-policy. It also keeps
  * overlay addresses without a tunnel unreachable. struct routes, at the end, holds all of it.
  */
 
@@ -29,7 +29,7 @@ struct routes;
 
 /* routes.c */
 
-/* The last request to wesher-priv about a route or a device. All zeros: none was sent. */
+/* The last request to wesher-policy about a route or a device. All zeros: none was sent. */
 struct route_request {
 	uint32_t seq; /* 0: no answer is outstanding */
 	int error;
@@ -37,7 +37,7 @@ struct route_request {
 	bool is_granted;
 };
 
-/* Describe wesher-priv's error for a route or a device. */
+/* Describe wesher-policy's error for a route or a device. */
 const char *route_error_text(int error);
 
 /* choice.c */
@@ -94,7 +94,7 @@ size_t choice_accepted_prefixes(const struct route_options *r,
 bool choice_rules_allow(const struct routes *routes, const struct router *r,
     const struct ipnet *net);
 
-/* Take over a prefix that wesher-priv found on a tunnel left by the previous run. */
+/* Take over a prefix that wesher-policy found on a tunnel left by the previous run. */
 void choice_adopt(struct routes *routes, const struct priv_route *kept);
 void choice_router_gone(struct routes *routes, const struct router *r);
 void choice_update(struct routes *routes);
@@ -112,7 +112,7 @@ struct device {
 	const struct router
 	    *gateway; /* NULL: this host, or a router that is gone */
 	bool is_offered; /* an offer listed it in the last update */
-	bool is_wanted; /* the device was requested from wesher-priv */
+	bool is_wanted; /* the device was requested from wesher-policy */
 	const char *why; /* why the device is rejected, or NULL */
 	struct route_request request;
 	/* A hash of the signatures in the last request, to detect changes. */
@@ -169,7 +169,7 @@ struct firewall {
 };
 
 bool firewall_blocks(const struct firewall *f);
-/* On a router, ask wesher-priv for the counters unless that is too early. */
+/* On a router, ask wesher-policy for the counters unless that is too early. */
 void firewall_read(struct routes *routes);
 /* For the doctor: read the counters soon, and probe on weaker evidence than usual. */
 void firewall_test(struct routes *routes);
@@ -182,7 +182,7 @@ void firewall_send_probes(struct routes *routes, const struct offer_message *m);
 
 /* This host's own devices, and the commands that change them. */
 
-/* `wesher device add`, while it waits for wesher-priv. Only one runs at a time. */
+/* `wesher device add`, while it waits for wesher-policy. Only one runs at a time. */
 struct gateway {
 	uint32_t command; /* the waiting command's id, or 0 */
 	struct offered_device adding;
@@ -322,7 +322,7 @@ void routes_report_problems(struct routes *routes, struct problems *list);
 
 /* unreachable.c */
 
-/* The overlay addresses without a tunnel, which wesher-priv makes unreachable:
+/* The overlay addresses without a tunnel, which wesher-policy makes unreachable:
  * wesher-priv(8), Unreachable routes. */
 
 /* Make the addresses that members had in earlier runs unreachable. */
@@ -371,7 +371,7 @@ struct routes {
 void routes_init(
     struct routes *routes, struct addrs *addrs, struct ruleset *ruleset);
 void routes_free(struct routes *routes);
-/* The mesh has started, and wesher-priv takes requests. */
+/* The mesh has started, and wesher-policy takes requests. */
 void routes_start(struct routes *routes);
 /* Derive routes and devices from the offers as soon as possible. */
 void routes_changed(struct routes *routes);

@@ -27,7 +27,7 @@ route_request_is_due(const struct route_request *q, int64_t now)
 	return q->seq == 0 && !q->is_granted && now >= q->retry_at;
 }
 
-/* Store wesher-priv's answer. Returns false if it repeats the last error. */
+/* Store wesher-policy's answer. Returns false if it repeats the last error. */
 static inline bool
 route_request_answered(struct route_request *q, const struct priv_result *r)
 {
@@ -46,7 +46,7 @@ void choice_free(struct choice *c);
 /* devices.c */
 
 void devices_free(struct devices *ds);
-/* Is this the address of a device that wesher-priv was asked for? */
+/* Is this the address of a device that wesher-policy was asked for? */
 bool devices_have_addr(const struct routes *routes, const struct ipnet *net);
 /* Judge a device's admission, which has the gateway's key in place of a signing key. */
 enum admission_status device_admission_status(const struct routes *routes,
@@ -59,7 +59,7 @@ bool devices_result(struct routes *routes, const struct priv_result *r);
 
 /* gateway.c */
 
-/* wesher-priv has answered about a device. Returns true if the device is
+/* wesher-policy has answered about a device. Returns true if the device is
  * dropped from this host's list as a result. */
 bool gateway_result(struct routes *routes, const struct device *d);
 /* Fail the command if its device is gone, or cannot be requested. */
@@ -82,7 +82,7 @@ bool standby_can_take_over(const struct router_health *h);
  * standby routers. */
 void standby_update(struct routes *routes);
 void standby_round(struct routes *routes);
-/* wesher-priv has sent all counters. */
+/* wesher-policy has sent all counters. */
 void standby_counters_read(struct routes *routes);
 
 /* routers.c */

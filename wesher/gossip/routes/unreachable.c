@@ -1,5 +1,5 @@
 /*
- * Overlay addresses without a tunnel, in the gossip process. wesher-priv makes
+ * Overlay addresses without a tunnel, in the gossip process. wesher-policy makes
  * them unreachable, so that packets to them do not leave by the default route
  * in clear text. It does so by itself when it removes a tunnel; this file adds
  * the addresses of earlier runs and of online members that get no tunnel.
@@ -56,7 +56,7 @@ remember_member_addr(struct routes *routes, const struct state_node *n)
 		(void)unreachable_add(u, n->name, &n->overlay, since);
 }
 
-/* Each address is requested once, since wesher-priv limits these requests. */
+/* Each address is requested once, since wesher-policy limits these requests. */
 void
 unreachable_start(struct routes *routes)
 {

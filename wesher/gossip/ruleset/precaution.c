@@ -2,7 +2,7 @@
  * Default deny before a signature has shown that access rules exist, in the gossip process.
  * A new host, or one that was offline, first hears of rules in the members' metadata.
  * It cannot wait with its tunnels until it has fetched the rules, because members behind
- * NAT answer only through a tunnel. So it asks wesher-priv for default deny first.
+ * NAT answer only through a tunnel. So it asks wesher-policy for default deny first.
  *
  * Metadata may lie. Without a signature nothing is saved, and no single member can keep
  * this host default deny. A mesh in which nobody announces rules is affected only while a host

@@ -1,6 +1,6 @@
 /*
- * Keeps the signed access rules, in the gossip process. wesher-priv decides about a
- * document; this host announces and spreads only what wesher-priv has accepted.
+ * Keeps the signed access rules, in the gossip process. wesher-policy decides about a
+ * document; this host announces and spreads only what wesher-policy has accepted.
  */
 #include <sys/param.h>
 
@@ -132,7 +132,7 @@ ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s)
 	       (order < 0 && s->version != 0 && ruleset_signer_is_retired(rs));
 }
 
-/* wesher-priv does not enforce a retired key's document, but learns from it that rules exist. */
+/* wesher-policy does not enforce a retired key's document, but learns from it that rules exist. */
 static bool
 only_proves_rules_exist(const struct ruleset *rs, const struct document *d)
 {
@@ -272,7 +272,7 @@ ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
 		return;
 	if (was_default_deny != ruleset_denies_by_default(rs))
 		self_announce(self);
-	/* Tunnels are allowed again: retry the peers that wesher-priv refused, and
+	/* Tunnels are allowed again: retry the peers that wesher-policy refused, and
 	 * renew the lost WireGuard sessions. */
 	if (before & ~rs->filter & PRIV_FILTER_NO_TUNNELS) {
 		peers_retry(self->peers, self->now);

@@ -35,22 +35,22 @@ struct rules_command {
 struct ruleset {
 	struct self *self;
 	struct trust *trust;
-	struct document own; /* the document that wesher-priv enforces */
+	struct document own; /* the document that wesher-policy enforces */
 	struct document local; /* --rules-file, for answers to members */
-	struct document pending; /* wesher-priv has not answered yet */
+	struct document pending; /* wesher-policy has not answered yet */
 	/* The sequence number of the request that carried the last chunk of `pending`. */
 	uint32_t pending_seq;
 	uint64_t blocked; /* packets that the rules have dropped */
 	/* The last document that was refused because a retired key has signed it. */
 	struct rules_stamp retired;
 	bool is_refused; /* the kernel has refused the last document */
-	unsigned filter; /* PRIV_FILTER_*, as wesher-priv has reported */
+	unsigned filter; /* PRIV_FILTER_*, as wesher-policy has reported */
 	int filter_error; /* errno from loading the nftables table, or 0 */
 
 	/* Temporary default deny while rules may exist but none are verified; see
 	 * precaution.c. */
 	struct {
-		bool is_on; /* as requested from wesher-priv */
+		bool is_on; /* as requested from wesher-policy */
 		/* This host has returned, and may have missed records or rules. */
 		bool awaits_records;
 		int64_t fetch_until; /* end of its wait for later rules */
@@ -72,7 +72,7 @@ struct ruleset {
 
 void ruleset_init(struct ruleset *rs, struct trust *trust);
 void ruleset_free(struct ruleset *rs);
-/* Keep the document with which wesher-priv has started. */
+/* Keep the document with which wesher-policy has started. */
 void ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len);
 void ruleset_keep_local(struct ruleset *rs, const uint8_t *b, size_t len);
 /* Were this host's rules signed by a key that has lost its administrator status? */
@@ -84,9 +84,9 @@ bool ruleset_knows_rules_exist(const struct ruleset *rs);
 uint32_t ruleset_required_version(const struct ruleset *rs);
 /* Does this host know of signed rules that it does not enforce? */
 bool ruleset_denies_by_default(const struct ruleset *rs);
-/* wesher-priv reports the state of its filter. */
+/* wesher-policy reports the state of its filter. */
 void ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r);
-/* wesher-priv has accepted or refused a part of the pending document. */
+/* wesher-policy has accepted or refused a part of the pending document. */
 void ruleset_result(struct ruleset *rs, const struct priv_result *r);
 void ruleset_tick(struct ruleset *rs, int64_t now);
 int64_t ruleset_deadline(const struct ruleset *rs);
@@ -113,7 +113,7 @@ void precaution_before_tunnel(struct ruleset *rs);
 void precaution_scan_member_list(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len);
 void precaution_member_joined(struct ruleset *rs, const struct member *mb);
-/* Request the current state, also after wesher-priv was too busy for it. */
+/* Request the current state, also after wesher-policy was too busy for it. */
 void precaution_send(const struct ruleset *rs);
 /* End the temporary default deny once it is not needed. */
 void precaution_end_if_unneeded(struct ruleset *rs);

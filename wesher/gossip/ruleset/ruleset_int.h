@@ -5,7 +5,7 @@
 
 /* ruleset.c */
 
-/* Check a document, and pass it to wesher-priv. Returns NULL, or why it is refused. */
+/* Check a document, and pass it to wesher-policy. Returns NULL, or why it is refused. */
 const char *ruleset_submit(struct ruleset *rs, const uint8_t *b, size_t len);
 /* Might a document with that stamp replace this host's document? */
 bool ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s);
@@ -25,7 +25,7 @@ void rules_notify(struct ruleset *rs, const struct member *mb, bool asks);
 
 /* load.c */
 
-/* wesher-priv has refused the document. */
+/* wesher-policy has refused the document. */
 void rules_load_failed(struct ruleset *rs, const char *why);
 /* Answer the waiting command if the members have confirmed, or if its time is up. */
 void rules_load_check_confirmed(struct ruleset *rs);

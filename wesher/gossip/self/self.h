@@ -114,7 +114,7 @@ struct self_hooks {
 	void *arg;
 };
 
-/* The tunnels of an earlier run that wesher-priv found. */
+/* The tunnels of an earlier run that wesher-policy found. */
 struct adopted {
 	unsigned tunnels;
 	struct ipaddr ends[64]; /* the tunnels' endpoints, usable as seeds */

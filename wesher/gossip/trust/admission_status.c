@@ -1,7 +1,7 @@
 /*
  * Decides whether a host is admitted, from its claim: the name, public keys and
  * admission that the host presents. Anybody can send a claim, so nothing here changes
- * any state. wesher-priv verifies the signatures again before it configures a tunnel.
+ * any state. wesher-policy verifies the signatures again before it configures a tunnel.
  */
 #include <stdlib.h>
 

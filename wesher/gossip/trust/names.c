@@ -141,7 +141,7 @@ is_by_ticket(const struct trust *trust, const struct record *claim)
 	       !has_record(trust, claim->name, RECORD_ADMISSION);
 }
 
-/* Of two hosts that joined with tickets, wesher-priv grants the name only to the first. */
+/* Of two hosts that joined with tickets, wesher-policy grants the name only to the first. */
 static bool
 has_earlier_holder(const struct trust *trust, const char *name)
 {
@@ -271,7 +271,7 @@ names_check_member(struct trust *trust, struct member *mb)
 	if ((r = find_record_in_other_case(
 		 trust, mb->name, is_by_ticket(trust, &claim))) == NULL)
 		return;
-	/* Most admissions are not sent to wesher-priv, but it needs this record to see
+	/* Most admissions are not sent to wesher-policy, but it needs this record to see
 	 * the name conflict. */
 	(void)priv_record(r);
 	set_yields_name(trust, mb, true);

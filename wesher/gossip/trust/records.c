@@ -51,7 +51,7 @@ records_init(struct trust *trust)
 	move_records(trust, &m->foreign_records, &m->records, true);
 }
 
-/* wesher-priv needs the records that revoke something. Another host's first admission
+/* wesher-policy needs the records that revoke something. Another host's first admission
  * revokes nothing, and would only cause a disk write. */
 static bool
 priv_needs_record(const struct trust *trust, const struct record *r)

@@ -33,10 +33,10 @@ admission_allows_member(const struct trust *trust, enum admission_status s);
 /* Returns the status as a clause, such as "it is admitted", for the log and reports. */
 const char *admission_status_reason(enum admission_status s);
 
-/* Add to a tunnel request the signatures that wesher-priv needs but that are not in
+/* Add to a tunnel request the signatures that wesher-policy needs but that are not in
  * the member's metadata. */
 void admission_fill_chain(const struct trust *trust, struct priv_peer_set *p);
-/* Returns a nonzero hash of everything that wesher-priv uses to verify a host's
+/* Returns a nonzero hash of everything that wesher-policy uses to verify a host's
  * admission. When the hash changes, the tunnel must be requested again. */
 uint32_t
 admission_chain_digest(const struct trust *trust, const struct record *claim);
@@ -329,7 +329,7 @@ uint32_t keyring_key_for(const struct trust *trust, const struct ipport *to);
 /* Returns a known name that differs from a newcomer's name only in letter case, or NULL.
  * The result is also NULL if this host knows the newcomer's exact spelling. */
 const char *names_taken_by(const struct trust *trust, const char *name);
-/* Does wesher-priv deny the member the rights of its name, because a different host has
+/* Does wesher-policy deny the member the rights of its name, because a different host has
  * that name in a different letter case? */
 bool names_is_denied_rights(const struct trust *trust, const struct member *mb);
 
@@ -337,11 +337,11 @@ bool names_is_denied_rights(const struct trust *trust, const struct member *mb);
 
 /*
  * Processing of newly received records: wesher-protocol(7), RECORDS. records_learn()
- * only stores a record and informs wesher-priv, so it is safe inside a swim/ callback.
+ * only stores a record and informs wesher-policy, so it is safe inside a swim/ callback.
  * records_apply_changes() then acts on the whole batch.
  */
 struct records {
-	bool priv_is_ready; /* new records are passed on to wesher-priv */
+	bool priv_is_ready; /* new records are passed on to wesher-policy */
 	/* Incremented after each batch of new records, so that other modules can
 	 * detect changes. */
 	unsigned changes;
@@ -496,7 +496,7 @@ struct trust {
 
 void trust_init(struct trust *trust, struct join *join);
 void trust_free(struct trust *trust);
-/* Call this when wesher-priv is ready for requests, before requesting the first
+/* Call this when wesher-policy is ready for requests, before requesting the first
  * tunnel. */
 void trust_prepare(struct trust *trust);
 void trust_start(struct trust *trust, int64_t now);

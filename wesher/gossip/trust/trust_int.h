@@ -77,7 +77,7 @@ admission_status_of_newcomer(const struct trust *trust, struct record *claim);
 void admit_prune(struct trust *trust, int64_t now);
 /* Remove the tunnel that an expelled host still has from the last run. */
 void admit_drop_expelled(const struct trust *trust, const struct record *r);
-/* wesher-priv grants rights by the signatures that came with a tunnel. Request the
+/* wesher-policy grants rights by the signatures that came with a tunnel. Request the
  * tunnel again if these have changed. */
 void admit_refresh_tunnel(struct trust *trust, struct member *mb);
 
@@ -232,7 +232,7 @@ bool publish_skip_replace(const char **text);
 /* records.c */
 
 void records_init(struct trust *trust);
-/* Pass the saved records to wesher-priv. */
+/* Pass the saved records to wesher-policy. */
 void records_send_to_priv(struct trust *trust);
 /* While the mesh id is provisional, members converge on the smallest id: adopt this id
  * and its secret, `pass`, if the id is smaller than this host's. */
@@ -251,7 +251,7 @@ const struct key_basis *records_basis(struct trust *trust);
 
 /* successions.c */
 
-/* Replace each retired key in `a` with its successor, and tell wesher-priv if it is ready. */
+/* Replace each retired key in `a` with its successor, and tell wesher-policy if it is ready. */
 void successions_follow(const struct trust *trust, struct admins *a);
 /* May this succession, which an administrator has signed, take effect? */
 bool

@@ -150,7 +150,7 @@ v1_expulsions_learn(struct trust *trust, const struct record *r)
 	return LEARNED_NEW;
 }
 
-/* wesher-priv knows only the admission that came with a peer's tunnel request, so
+/* wesher-policy knows only the admission that came with a peer's tunnel request, so
  * repeat the request for members that were expelled and then readmitted. */
 static void
 refresh_readmitted_tunnels(struct trust *trust, int64_t now)

@@ -201,7 +201,7 @@ bool cursor_item(struct cursor *c, uint8_t *type, struct cursor *item);
 
 /* identifiers.c */
 
-#define KEY_TEXT 44 /* the length of a WireGuard key in base64 */
+#define META_KEY_TEXT_LEN 44 /* the length of a WireGuard key in base64 */
 
 /* An id of a key that reveals nothing about the key; never 0. */
 uint32_t cipher_key_id(const uint8_t key[CLUSTER_KEY_LEN]);

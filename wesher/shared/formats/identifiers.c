@@ -24,8 +24,8 @@ device_name_is_valid(const char *name, size_t len)
 int
 meta_key_parse(const char *s, size_t len, uint8_t key[32])
 {
-	char b[KEY_TEXT];
-	uint8_t bytes[KEY_TEXT / 4 * 3];
+	char b[META_KEY_TEXT_LEN];
+	uint8_t bytes[META_KEY_TEXT_LEN / 4 * 3];
 	size_t i, n = 0;
 
 	for (i = 0; i < len; i++) {

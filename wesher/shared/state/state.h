@@ -247,7 +247,7 @@ bool old_keys_apply_options(
 /* unreachable_list.c */
 
 /*
- * The overlay addresses of members that have no tunnel. wesher-priv makes them
+ * The overlay addresses of members that have no tunnel. wesher-policy makes them
  * unreachable, and the list is saved so that it does so after a reboot too. A reboot ends
  * all tunnels, so the saved list also has addresses with a tunnel but no saved member.
  */

@@ -1,6 +1,6 @@
 /*
  * Loading and saving the state file, relative to the gossip process's root directory.
- * Go wesher's file comes as an open descriptor from wesher-priv.
+ * Go wesher's file comes as an open descriptor from wesher-policy.
  *
  * Anything may have the file's name: a FIFO, a link, a device, an endless file. So it
  * is opened without following links and without blocking, and must be a regular file of

@@ -1,5 +1,5 @@
 /*
- * wesher-priv's system call filters for each architecture, compared with the
+ * The system call filters of wesher-priv, wesher-policy and wesher-hosts, compared with the
  * reviewed files. gossip/sandbox_syscalls.c does the same for the gossip process.
  */
 #include <setjmp.h>
@@ -14,20 +14,23 @@
 #include "regress/unit/rig/pfc.h"
 
 /* Numbers that are easy to find in the file. */
-static const struct priv_rules box = {.child = 4242,
-    .resolv = 1002,
-    .resolv_target = 1003,
-    .syslog = 1004,
-    .uapi = 1005};
+static const struct policy_rules box = {
+    .resolv = 1002, .resolv_target = 1003, .syslog = 1004};
 
 static void
-compare(uint32_t arch, const char *name)
+compare(uint32_t arch, const char *suffix)
 {
 #if defined(__x86_64__)
-	assert_true(pfc_same(priv_rules_filter(arch, &box), name));
+	char name[64];
+
+	snprintf(name, sizeof(name), PRIV_PROGRAM "%s", suffix);
+	assert_true(pfc_same(priv_rules_filter(arch, NULL), name));
+	snprintf(name, sizeof(name), POLICY_PROGRAM "%s", suffix);
+	assert_true(pfc_same(policy_rules_filter(arch, &box), name));
 #else
 	(void)arch;
-	print_message("# %s holds the flags of open(2) on x86_64\n", name);
+	(void)suffix;
+	print_message("# the files hold the flags of open(2) on x86_64\n");
 	skip();
 #endif
 }
@@ -36,48 +39,48 @@ static void
 test_aarch64(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_AARCH64, "wesher-priv.aarch64");
+	compare(SCMP_ARCH_AARCH64, ".aarch64");
 }
 
 static void
 test_i386(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_X86, "wesher-priv.i386");
+	compare(SCMP_ARCH_X86, ".i386");
 }
 
 static void
 test_arm(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_ARM, "wesher-priv.arm");
+	compare(SCMP_ARCH_ARM, ".arm");
 }
 
 static void
 test_s390x(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_S390X, "wesher-priv.s390x");
+	compare(SCMP_ARCH_S390X, ".s390x");
 }
 
 static void
 test_x86_64(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_X86_64, "wesher-priv");
+	compare(SCMP_ARCH_X86_64, "");
 }
 
-/* A wesher-priv with fewer duties gets fewer system calls. */
+/* A wesher-policy with fewer duties gets fewer system calls. */
 static void
 test_without_files(void **state)
 {
-	struct priv_rules s = box;
+	struct policy_rules s = box;
 
 	(void)state;
-	s.resolv = s.syslog = s.uapi = -1;
+	s.resolv = s.syslog = -1;
 #if defined(__x86_64__)
 	assert_true(pfc_same(
-	    priv_rules_filter(SCMP_ARCH_X86_64, &s), "wesher-priv.least"));
+	    policy_rules_filter(SCMP_ARCH_X86_64, &s), "wesher-policy.least"));
 #else
 	skip();
 #endif
@@ -99,7 +102,7 @@ static struct filter *
 for_i386(uint32_t arch, const void *rules)
 {
 	(void)arch;
-	return priv_rules_filter(SCMP_ARCH_X86, rules);
+	return policy_rules_filter(SCMP_ARCH_X86, rules);
 }
 
 /* i386 has the most names for its calls. Its filter has room in struct handover. */

@@ -59,7 +59,7 @@ look(void)
 	assert_true(w.looking && !w.joining);
 }
 
-/* The target lists these members, and wesher-priv answers. */
+/* The target lists these members, and wesher-policy answers. */
 static void
 looked(const struct node *nodes, unsigned n)
 {
@@ -389,7 +389,7 @@ test_several_targets(void **state)
 	assert_selfs(2);
 }
 
-/* An address that wesher-priv refuses is skipped. */
+/* An address that wesher-policy refuses is skipped. */
 static void
 test_refused_in_between(void **state)
 {

@@ -72,7 +72,7 @@ test_joins_without_an_address(void **state)
 	assert_announced("203.0.113.5");
 }
 
-/* wesher-priv reports the same addresses again before it tells the overlay one. */
+/* wesher-policy reports the same addresses again before it tells the overlay one. */
 static void
 test_addresses_before_the_start(void **state)
 {
@@ -100,7 +100,7 @@ route(const char *ip, const char *source)
 	mesh_net(w.mesh, w.now, &n);
 }
 
-/* The port that it asked for is in use, so wesher-priv has taken a different one. */
+/* The port that it asked for is in use, so wesher-policy has taken a different one. */
 static void
 test_announces_the_port_that_it_got(void **state)
 {

@@ -480,7 +480,7 @@ test_events(void **state)
 	assert_int_equal(told.kinds[EVENT_FAILED], 0);
 }
 
-/* wesher-priv refuses to list the counters while it lists them for `wesher status`. */
+/* wesher-policy refuses to list the counters while it lists them for `wesher status`. */
 static void
 test_counters_beside_status(void **state)
 {

@@ -362,7 +362,7 @@ hostile_13_tunnels(void **state)
 		    strstr(w.seen.detail, rows[i].words) == NULL)
 			fail_msg("row %u: %s", i, w.seen.detail);
 	}
-	/* wesher-priv got no request, and the holder kept its tunnel. */
+	/* wesher-policy got no request, and the holder kept its tunnel. */
 	assert_int_equal(count(PRIV_PEER_SET), 0);
 	assert_int_equal(count(PRIV_PEER_DEL), 0);
 	assert_int_equal(why_of("node2"), PEER_OK);

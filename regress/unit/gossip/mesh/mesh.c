@@ -40,7 +40,7 @@ test_order_of_a_start(void **state)
 	assert_int_equal(count(PRIV_ALIVE), 1);
 }
 
-/* A host without a network still sends PRIV_ALIVE to wesher-priv. */
+/* A host without a network still sends PRIV_ALIVE to wesher-policy. */
 static void
 test_alive_while_waiting_for_an_address(void **state)
 {
@@ -1321,7 +1321,7 @@ test_quiet_when_well(void **state)
 	assert_int_equal(w.lines, 0);
 }
 
-/* The overlay network contains this host's address. That is logged once, when wesher-priv
+/* The overlay network contains this host's address. That is logged once, when wesher-policy
  * has listed the local networks. */
 static void
 test_announced_inside_the_overlay(void **state)

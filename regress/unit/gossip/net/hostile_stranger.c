@@ -657,7 +657,7 @@ hostile_15_junk_flood(void **state)
 {
 	static struct swim_ops ops;
 	static const struct timeval tick = {.tv_usec = 20000};
-	/* the receive buffer that wesher-priv sets */
+	/* the receive buffer that wesher-policy sets */
 	const int rcvbuf = 4 << 20;
 	unsigned ticks = 0, answered = 0, asked;
 	static struct event ev;

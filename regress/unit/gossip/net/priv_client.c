@@ -22,7 +22,7 @@
 
 static struct {
 	struct event_base *base;
-	int sv[2]; /* the client's end and wesher-priv's */
+	int sv[2]; /* the client's end and wesher-policy's */
 	unsigned records, gone;
 	uint32_t seq;
 } w;
@@ -124,7 +124,7 @@ test_requests(void **state)
 	}
 }
 
-/* wesher-priv is busy: no request is lost or blocks, and they stay in order. */
+/* wesher-policy is busy: no request is lost or blocks, and they stay in order. */
 static void
 test_full_socket(void **state)
 {

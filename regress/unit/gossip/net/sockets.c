@@ -479,7 +479,7 @@ is_closed(const char *addr, bool expected)
 	return r == 0;
 }
 
-/* Both kinds of sockets that wesher-priv makes receive IPv4. */
+/* Both kinds of sockets that wesher-policy makes receive IPv4. */
 static void
 test_only_announced_addresses_accept(void **state)
 {

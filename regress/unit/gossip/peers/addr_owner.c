@@ -322,7 +322,7 @@ test_loser_with_a_new_key_loses_at_once(void **state)
 	drop(a);
 }
 
-/* wesher-priv does not give an address to another key while a session may
+/* wesher-policy does not give an address to another key while a session may
  * live. */
 static void
 test_refused_winner_tries_again(void **state)
@@ -599,7 +599,7 @@ test_failed_holder_is_remembered(void **state)
 	drop(a);
 }
 
-/* wesher-priv keeps the address for 180 s after its holder failed. Whoever
+/* wesher-policy keeps the address for 180 s after its holder failed. Whoever
  * follows has no tunnel until then, and the holder can return in time. */
 static void
 test_holder_that_returns_in_time_keeps_the_address(void **state)
@@ -1032,7 +1032,7 @@ test_the_saved_table_is_forgotten(void **state)
 }
 
 /* After any events in any order no member waits for an address that is free,
- * and wesher-priv gets one request at a time for each address. */
+ * and wesher-policy gets one request at a time for each address. */
 static uint32_t rolled;
 
 static unsigned

@@ -96,7 +96,7 @@ test_knows_where_it_is_seen(void **state)
 	assert_int_equal(announced_after_handshake(), 0);
 }
 
-/* wesher-priv has not set the member's new port yet. */
+/* wesher-policy has not set the member's new port yet. */
 static void
 test_waits_for_the_tunnel(void **state)
 {

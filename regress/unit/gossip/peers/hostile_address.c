@@ -1,7 +1,7 @@
 /*
  * A hostile member wants the traffic of another one and claims its overlay
  * address. It uses every trick with names, attempts, formats, flags and the
- * order of messages. The target is a whole daemon with wesher-priv's policy;
+ * order of messages. The target is a whole daemon with wesher-policy's policy;
  * after every event the test checks its kernel's peers. man/security.md has the
  * outcomes.
  */

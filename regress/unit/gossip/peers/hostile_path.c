@@ -210,7 +210,7 @@ test_notices_of_an_invented_relay(void **state)
 	assert_victim_got("notices", 0);
 }
 
-/* wesher-priv counts punches among the changes, of which it allows 1000 a second. */
+/* wesher-policy counts punches among the changes, of which it allows 1000 a second. */
 static void
 test_notices_cause_few_punches(void **state)
 {

@@ -559,7 +559,7 @@ test_an_echo_from_before_the_session_proves_nothing(void **state)
 	assert_int_equal(relay->received[PATH_RELAY_PAUSE], 0);
 }
 
-/* wesher-priv lists the counters for one request at a time. */
+/* wesher-policy lists the counters for one request at a time. */
 static void
 test_asks_again_for_counters_that_were_refused(void **state)
 {
@@ -954,7 +954,7 @@ test_forwards_only_what_punching_needs(void **state)
 	assert_true(b->last.flags & PATH_F_FORWARDED);
 }
 
-/* wesher-priv refuses an endpoint that is routed into the overlay. */
+/* wesher-policy refuses an endpoint that is routed into the overlay. */
 static void
 test_a_refused_candidate_leaves_the_session(void **state)
 {
@@ -975,7 +975,7 @@ test_a_refused_candidate_leaves_the_session(void **state)
 	assert_int_equal(refused, 1);
 }
 
-/* The network changes while wesher-priv sets the endpoint of a trial. */
+/* The network changes while wesher-policy sets the endpoint of a trial. */
 static void
 test_a_change_during_a_request(void **state)
 {
@@ -1060,7 +1060,7 @@ works_anyhow(const struct remote *r)
 	return route(r) != PEERS_PATH_NONE && works(r, route(r));
 }
 
-/* Events also come while wesher-priv has not answered. No search may get stuck. */
+/* Events also come while wesher-policy has not answered. No search may get stuck. */
 static void
 test_recovers_after_random_events(void **state)
 {

@@ -1,5 +1,5 @@
 /*
- * From members to tunnels in virtual time: the requests to wesher-priv, which
+ * From members to tunnels in virtual time: the requests to wesher-policy, which
  * member holds an address or key, what hostile members get, and which end
  * starts the handshake.
  */
@@ -118,7 +118,7 @@ test_no_hosts_entry_for_odd_names(void **state)
 	drop(m);
 }
 
-/* A request that wesher-priv would refuse is not even sent. */
+/* A request that wesher-policy would refuse is not even sent. */
 static void
 test_hosts_entries_by_name(void **state)
 {
@@ -1202,7 +1202,7 @@ test_a_held_peer_outlasts_its_entry(void **state)
 
 /*
  * The member is forgotten while its peer is being removed, and is then held. It
- * keeps address and key for that time, though wesher-priv refuses to set the
+ * keeps address and key for that time, though wesher-policy refuses to set the
  * peer again.
  */
 static void
@@ -1771,7 +1771,7 @@ test_a_new_key_by_others_waits_for_silence(void **state)
 	drop(m);
 }
 
-/* wesher-priv adds the peer again in this case, so its handshake is lost. */
+/* wesher-policy adds the peer again in this case, so its handshake is lost. */
 static void
 test_another_address_is_another_tunnel(void **state)
 {

@@ -166,7 +166,7 @@ the_page(void **state)
 	has("wesher_key_sealed_messages_total{by=\"self\"} 0");
 }
 
-/* Set the kernel's counters, the sockets' and wesher-priv's results. */
+/* Set the kernel's counters, the sockets' and wesher-policy's results. */
 static void
 counters_of_other_parts(void **state)
 {

@@ -141,7 +141,7 @@ test_forgotten_router_leaves_nothing(void **state)
 /* The routes that are missing in the next report_net(). */
 static struct priv_net missing;
 
-/* wesher-priv reports the addresses of this host, and whether it forwards. */
+/* wesher-policy reports the addresses of this host, and whether it forwards. */
 static void
 report_net(const char *lan_addr, bool forwards)
 {

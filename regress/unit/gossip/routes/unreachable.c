@@ -1,5 +1,5 @@
 /*
- * Overlay addresses without a tunnel, in virtual time: what wesher-priv is told
+ * Overlay addresses without a tunnel, in virtual time: what wesher-policy is told
  * at the start and by `wesher forget`, and what the state keeps for the next
  * start.
  */

@@ -70,7 +70,7 @@ sends_notice(uint8_t k, struct rules_stamp stamp, bool asks)
 		&(struct rules_notice){stamp, asks}, buf));
 }
 
-/* Answer the last request of this host. wesher-priv has not answered yet. */
+/* Answer the last request of this host. wesher-policy has not answered yet. */
 static void
 deliver(const struct signed_text *s)
 {
@@ -538,7 +538,7 @@ test_new_administrator_starts_at_any_version(void **state)
 	assert_enforces(&s);
 }
 
-/* They prove to wesher-priv that the mesh has rules. */
+/* They prove to wesher-policy that the mesh has rules. */
 static void
 test_rules_of_a_retired_key_are_offered_once(void **state)
 {

@@ -363,7 +363,7 @@ restored_tunnels_need_admission(void **state)
 		n->since = w.wall;
 	}
 	up(0);
-	/* No tunnel is set before wesher-priv has confirmed default deny. */
+	/* No tunnel is set before wesher-policy has confirmed default deny. */
 	assert_int_equal(count(PRIV_PEER_SET), 0);
 	mesh_result(w.mesh, w.now,
 	    &(struct priv_result){

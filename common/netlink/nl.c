@@ -11,6 +11,8 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 
+#include <netinet/in.h>
+#include <linux/filter.h>
 #include <linux/netlink.h>
 
 #include <errno.h>
@@ -19,7 +21,7 @@
 
 #include <sodium.h>
 
-#include "priv/kernel/kernel_int.h"
+#include "common/netlink/netlink.h"
 
 #define NL_TIMEOUT     5000 /* ms */
 #define NL_BUFSIZE     (64 * 1024)
@@ -56,6 +58,7 @@ nl_open(struct nl *nl, int bus)
 	(void)mnl_socket_setsockopt(nl->sock, NETLINK_CAP_ACK, &on, sizeof(on));
 	nl->strict = mnl_socket_setsockopt(nl->sock, NETLINK_GET_STRICT_CHK,
 			 &on, sizeof(on)) == 0;
+	(void)setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
 	(void)setsockopt(
 	    nl_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
 	return 0;
@@ -91,6 +94,20 @@ int
 nl_fd(const struct nl *nl)
 {
 	return mnl_socket_get_fd(nl->sock);
+}
+
+int
+nl_ignore_port(struct nl *nl, uint32_t port)
+{
+	struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+					 offsetof(struct nlmsghdr, nlmsg_pid)),
+	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(port), 0, 1),
+	    BPF_STMT(BPF_RET | BPF_K, 0),
+	    BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
+	const struct sock_fprog filter = {sizeof(code) / sizeof(code[0]), code};
+
+	return setsockopt(
+	    nl_fd(nl), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
 }
 
 struct nlmsghdr *

@@ -1,7 +1,7 @@
 /* Reads the attributes of netlink messages. Any of them may be missing or too short. */
 #include <string.h>
 
-#include "priv/kernel/kernel_int.h"
+#include "common/netlink/netlink.h"
 
 void
 nl_attrs(

@@ -15,7 +15,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "priv/kernel/kernel_int.h"
+#include "wesher/policy/rtnl/rtnl.h"
 
 #define LOOPBACK_IFINDEX 1 /* the same in every network namespace */
 
@@ -374,4 +374,22 @@ rtnl_host_get(unsigned skip, struct rtnl_host *out)
 	read_uplink(&s, false);
 	read_uplink(&s, true);
 	return 0;
+}
+
+int
+rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr)
+{
+	struct addr_scan s = {.ifindex = ifindex, .want = addr};
+	int r = rtnl_addr_dump(&s);
+
+	return r != 0 ? r : s.found;
+}
+
+struct ipaddr
+rtnl_addr_get(unsigned ifindex)
+{
+	const struct ipaddr none = {0};
+	struct addr_scan s = {.ifindex = ifindex, .want = &none};
+
+	return rtnl_addr_dump(&s) == 0 ? s.other[0].local : none;
 }

@@ -1,0 +1,330 @@
+/*
+ * Serves the calls of wesher-policy, which may be hostile. A call that root's options do
+ * not allow gets EPERM. A malformed one ends the daemon, and the tunnels stay.
+ */
+#include <linux/rtnetlink.h>
+
+#include <errno.h>
+#include <string.h>
+
+#include "priv/priv.h"
+
+static struct call call;
+static union call_items items;
+
+#define ITEMS(member) sizeof(items.member[0]), sizeof(items.member)
+static const struct form {
+	bool needs_link; /* ifindex must not be 0 */
+	uint32_t item_size, items_size;
+} forms[CALL_TYPES] = {
+    [CALL_LINK_UP] = {.needs_link = true},
+    [CALL_LINK_FORWARDING] = {.needs_link = true},
+    [CALL_ADDR_SET] = {.needs_link = true},
+    [CALL_ADDR_IPV6] = {.needs_link = true},
+    [CALL_ROUTES] = {false, ITEMS(routes)},
+    [CALL_FIXED_SET] = {false, ITEMS(fixed)},
+    [CALL_RULES_SET] = {false, ITEMS(rules)},
+    [CALL_DEFAULT_SET] = {false, ITEMS(uplink)},
+    [CALL_KEY_SET] = {.needs_link = true},
+    [CALL_KEY_REPLACE] = {.needs_link = true},
+    [CALL_DEVICE_GET] = {.needs_link = true},
+    [CALL_PEERS] = {true, ITEMS(peers)},
+    [CALL_TABLE_STEPS] = {false, ITEMS(steps)},
+    [CALL_TABLE_COUNTER] = {false, ITEMS(name)},
+    [CALL_TABLE_DUMP] = {false, ITEMS(name)},
+};
+
+/* If wesher-policy has ended, the next read tells. */
+void
+serve_send(const struct server *s, const void *p, size_t len)
+{
+	(void)stream_send(s->fd, p, len);
+}
+
+static void
+send_part(const struct server *s, const void *p, size_t len)
+{
+	const struct call_answer head = {.len = (uint32_t)len};
+
+	serve_send(s, &head, sizeof(head));
+	serve_send(s, p, len);
+}
+
+static int
+send_message(const struct nlmsghdr *nlh, void *s)
+{
+	send_part(s, nlh, nlh->nlmsg_len);
+	return 0;
+}
+
+/* Look up the interface of root's options. It must be a WireGuard interface. */
+static int
+find_link(struct server *s)
+{
+	struct rtnl_link l;
+	const int err = rtnl_link_get(s->given->pol.interface, &l);
+
+	if (err != 0)
+		return err;
+	if (!wg_is_device(l.kind))
+		return -EEXIST;
+	s->ifindex = l.ifindex;
+	return 0;
+}
+
+static bool
+item_is_in_scope(struct server *s, size_t i)
+{
+	const struct policy *pol = &s->given->pol;
+
+	switch (call.type) {
+	case CALL_ROUTES:
+		return scope_has_route(pol, &items.routes[i], call.ifindex);
+	case CALL_FIXED_SET:
+		return scope_has_fixed(pol, &items.fixed[i]) &&
+		       (call.ifindex != 0 ||
+			   items.fixed[i].type != RTN_UNICAST);
+	case CALL_RULES_SET:
+		return scope_has_rule(s->given, &items.rules[i]);
+	case CALL_DEFAULT_SET:
+		(void)find_link(s);
+		return scope_has_uplink(items.uplink, s->ifindex);
+	case CALL_PEERS:
+		return scope_has_peer(pol, &items.peers[i],
+		    i + 1 < call.n ? &items.peers[i + 1] : NULL);
+	case CALL_TABLE_STEPS:
+		steps_add(
+		    &items.steps[i]); /* CALL_TABLE_LOAD gets the refusal */
+		return true;
+	default:
+		return items.name[0][CHAIN_NAME_SIZE - 1] == '\0';
+	}
+}
+
+static int
+serve_link(struct server *s)
+{
+	const struct policy *pol = &s->given->pol;
+	const uint32_t *v = call.value;
+	int err;
+
+	switch (call.type) {
+	case CALL_LINK_CREATE:
+		return rtnl_link_create(pol->interface);
+	case CALL_LINK_DELETE:
+		err = find_link(s);
+		return err != 0 ? err : rtnl_link_delete(pol->interface);
+	case CALL_LINK_UP:
+		return rtnl_link_up(call.ifindex, v[0]);
+	case CALL_LINK_FORWARDING:
+		if (v[1] && !pol->ranges.is_gateway && !rtnl_forwards(4, 0))
+			return OUT_OF_SCOPE;
+		return rtnl_link_set_forwarding(
+		    call.ifindex, v[0] != 0 ? RTNL_GROUP : 0, v[1] != 0);
+	case CALL_ADDR_SET:
+		if (!ipnet_contains(&pol->overlay, &call.addr))
+			return OUT_OF_SCOPE;
+		return rtnl_addr_set(call.ifindex, &call.addr);
+	default:
+		if (call.addr.len != 4 ||
+		    (v[0] && !ipnet_contains(&pol->overlay, &call.addr)))
+			return false;
+		return rtnl_addr_set_ipv6(call.ifindex, &call.addr, v[0] != 0);
+	}
+}
+
+static int
+set_rules(void)
+{
+	static struct rtnl_rules want;
+
+	want.family = call.value[0] ? AF_INET6 : AF_INET;
+	want.always_install = call.value[1] != 0;
+	want.self = call.addr;
+	want.n = call.n;
+	memcpy(want.rule, items.rules, call.n * sizeof(items.rules[0]));
+	return rtnl_rules_set(&want);
+}
+
+static int
+serve_routing(const struct server *s)
+{
+	int errors[CALL_BATCH], err = 0;
+
+	switch (call.type) {
+	case CALL_ROUTES:
+		err = rtnl_routes(
+		    call.ifindex, &call.addr, items.routes, call.n, errors);
+		send_part(s, errors, call.n * sizeof(errors[0]));
+		break;
+	case CALL_MIRROR_SET:
+		rtnl_mirror_set(call.ifindex, call.value[0] != 0);
+		break;
+	case CALL_MIRROR_REPAIR:
+		rtnl_mirror_repair(call.ifindex);
+		break;
+	case CALL_UNREACHABLE_CLEAR:
+		return rtnl_unreachable_clear();
+	case CALL_FIXED_SET:
+		return rtnl_fixed_set(call.ifindex, items.fixed, call.n);
+	case CALL_RULES_SET:
+		return set_rules();
+	case CALL_DEFAULT_SET:
+		return call.n == 1 ? rtnl_default_set(items.uplink)
+				   : OUT_OF_SCOPE;
+	default:
+		rtnl_default_clear(call.value[0] ? AF_INET6 : AF_INET);
+	}
+	return err;
+}
+
+static int
+send_device(const struct server *s)
+{
+	struct wg_device d;
+	const int err = wg_device_get(call.ifindex, &d);
+	struct call_device head = {0};
+
+	if (err != 0)
+		return err;
+	head.port = d.port;
+	memcpy(head.pubkey, d.pubkey, WG_KEY_LEN);
+	send_part(s, &head, sizeof(head));
+	send_part(s, d.peers, d.npeers * sizeof(*d.peers));
+	send_part(s, d.prefixes, d.nprefixes * sizeof(*d.prefixes));
+	wg_device_free(&d);
+	return 0;
+}
+
+static int
+serve_wireguard(const struct server *s)
+{
+	const uint16_t port = (uint16_t)call.value[0];
+	int errors[CALL_BATCH], err;
+	uint8_t pub[WG_KEY_LEN];
+
+	if (s->wg_error != 0)
+		return s->wg_error;
+	if (call.type == CALL_DEVICE_GET)
+		return send_device(s);
+	if (call.type == CALL_PEERS) {
+		err = wg_apply(call.ifindex, items.peers, call.n, errors);
+		send_part(s, errors, call.n * sizeof(errors[0]));
+		return err;
+	}
+	if (!scope_has_port(&s->given->pol, port))
+		return OUT_OF_SCOPE;
+	if (call.type == CALL_KEY_SET)
+		return key_set(call.ifindex, port);
+	if ((err = key_replace(call.ifindex, port, pub)) == 0)
+		send_part(s, pub, sizeof(pub));
+	return err;
+}
+
+static int
+serve_table(struct server *s)
+{
+	uint64_t packets = 0;
+
+	switch (call.type) {
+	case CALL_TABLE_LOAD:
+		return steps_load();
+	case CALL_TABLE_DELETE:
+		return nftables_delete();
+	case CALL_TABLE_COUNTER:
+		if (call.n != 1 || !nftables_counter(items.name[0], &packets))
+			return -ENOENT;
+		send_part(s, &packets, sizeof(packets));
+		break;
+	case CALL_TABLE_DUMP:
+		if (call.n == 1)
+			nftables_dump_set(items.name[0], send_message, s);
+		break;
+	case CALL_TABLE_CHANGED:
+		s->has_told_of_table = false;
+		return nftables_event_drain();
+	case CALL_CONNTRACK:
+		conntrack_dump_usage(send_message, s);
+		break;
+	}
+	return 0;
+}
+
+static int
+serve_supervision(void)
+{
+	if (call.type == CALL_KILL_GOSSIP)
+		gossip_kill();
+	else if (call.type == CALL_READY)
+		notify_ready();
+	else if (call.type == CALL_STOPPING)
+		notify_stopping();
+	else
+		notify_alive(call.value[0], call.value[1], call.value[2]);
+	return 0;
+}
+
+/* A foreign ifindex gets ENODEV, since the interface may just have been replaced. */
+static int
+carry_out(struct server *s)
+{
+	size_t i;
+
+	if (!is_addr_or_none(&call.addr) ||
+	    (call.ifindex == 0 && forms[call.type].needs_link))
+		return OUT_OF_SCOPE;
+	if (call.ifindex != 0 && call.ifindex != s->ifindex &&
+	    (find_link(s) != 0 || call.ifindex != s->ifindex))
+		return -ENODEV;
+	for (i = 0; i < call.n; i++)
+		if (!item_is_in_scope(s, i))
+			return OUT_OF_SCOPE;
+	if (call.type < CALL_ROUTES)
+		return serve_link(s);
+	if (call.type < CALL_KEY_SET)
+		return serve_routing(s);
+	if (call.type < CALL_TABLE_STEPS)
+		return serve_wireguard(s);
+	return call.type < CALL_KILL_GOSSIP ? serve_table(s)
+					    : serve_supervision();
+}
+
+static bool
+is_well_formed(void)
+{
+	const struct form *f;
+
+	if (call.type >= CALL_TYPES)
+		return false;
+	f = &forms[call.type];
+	return call.n == 0 ||
+	       (f->item_size != 0 && call.n <= f->items_size / f->item_size);
+}
+
+bool
+serve_call(struct server *s)
+{
+	struct call_answer a = {.is_last = 1};
+
+	if (!stream_receive(s->fd, &call, sizeof(call)))
+		return false;
+	if (!is_well_formed()) {
+		notify_error(POLICY_PROGRAM " has sent a malformed call; "
+					    "event=boundary");
+		return false;
+	}
+	if (!stream_receive(
+		s->fd, &items, (size_t)call.n * forms[call.type].item_size))
+		return false;
+	if ((a.result = carry_out(s)) == OUT_OF_SCOPE) {
+		a.result = -EPERM;
+		if (!(s->logged & 1U << call.type))
+			notify_error("refused a call of " POLICY_PROGRAM
+				     " that the options do not allow; "
+				     "event=out-of-scope call=%u",
+			    call.type);
+		s->logged |= 1U << call.type;
+	}
+	serve_send(s, &a, sizeof(a));
+	return true;
+}

@@ -1,0 +1,112 @@
+#ifndef WESHER_POLICY_RTNL_RTNL_H
+#define WESHER_POLICY_RTNL_RTNL_H
+
+/* What wesher-policy reads of the host's network. The kernel refuses every write on its
+ * sockets. Functions return 0 or -errno unless stated otherwise. */
+#include "common/calls/calls.h"
+#include "common/netlink/netlink.h"
+
+/* events.c */
+
+/* Open a socket for requests and one for notifications. */
+int rtnl_open(const char *interface);
+void rtnl_close(void);
+
+/* The socket for notifications. */
+int rtnl_event_fd(void);
+/* Ignore the changes that come from that netlink port, which is wesher-priv's. */
+void rtnl_event_ignore(uint32_t port);
+struct rtnl_notices {
+	/* Links, addresses, routes or rules changed, or notifications were
+	 * lost. */
+	bool changed;
+	bool rules; /* routing rules changed */
+	/* Another program changed the interface, or deleted a route of this
+	 * mesh. */
+	bool needs_repair;
+};
+/* Read the pending notifications, ignoring wesher-priv's own changes. */
+struct rtnl_notices rtnl_event_drain(unsigned ifindex);
+
+/* host.c */
+
+struct rtnl_own {
+	struct ipnet net; /* the address, and the length of its network */
+	unsigned ifindex;
+	/* Not advertised to members: the address is loopback, link-local,
+	 * temporary (RFC 8981) or deprecated, or its link is down. */
+	bool hidden;
+	bool deprecated; /* deprecated, tentative or duplicate (RFC 4862) */
+	bool temporary; /* a privacy address (RFC 8981) */
+	bool tunnel; /* its link is a tunnel */
+	/* Its link has a carrier, or is a bridge that waits for its first port. */
+	bool is_plugged;
+};
+
+/* IPv6 link-local addresses are left out, because they mean nothing without
+ * their interface. */
+struct rtnl_host {
+	struct rtnl_own own[RTNL_OWN_MAX]; /* without the mesh interface */
+	size_t nown;
+	struct rtnl_uplink up[2]; /* IPv4, IPv6 */
+	/* The next hops of both uplinks, and the smaller of their MTUs. */
+	struct ipaddr gw[2];
+	size_t ngw;
+	uint32_t mtu;
+};
+
+static inline bool
+rtnl_is_uplink(const struct rtnl_host *h, unsigned ifindex)
+{
+	return ifindex == h->up[0].path.oif || ifindex == h->up[1].path.oif;
+}
+
+/* Read the host's addresses and default routes, ignoring interface skip (0:
+ * none). */
+int rtnl_host_get(unsigned skip, struct rtnl_host *out);
+
+/* The index of the interface that packets from that UDP port (0: any) to dst would
+ * leave by, or -errno. */
+int rtnl_route_lookup(const struct ipaddr *dst, uint16_t port);
+/* The prefix length of the route to dst; 0 if there is none, if it leads to
+ * interface skip, or if the kernel does not tell (before Linux 4.13). */
+unsigned rtnl_route_bits(const struct ipaddr *dst, unsigned skip);
+
+/* The properties of a packet that decide its route. Zeros mean any. */
+struct rtnl_query {
+	struct ipaddr dst, src;
+	unsigned oif;
+	uint16_t port; /* UDP source port */
+	bool marked; /* the firewall mark is rtnl_mesh_id */
+	bool entry; /* ask for the matching routing table entry */
+};
+/* Ask the kernel which route the packet would take; nothing is sent. Returns 0
+ * or -errno. */
+int rtnl_route_get(const struct rtnl_query *q, struct rtnl_route *l);
+
+/* 1 if the interface has addr, 0 if not, or -errno. */
+int rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr);
+/* Get an address of the interface; len 0: it has none. */
+struct ipaddr rtnl_addr_get(unsigned ifindex);
+
+/* walk.c */
+
+/*
+ * The routes via a gateway that DHCP, router advertisements or the operator
+ * have put into the main table. The result is valid until the next call of this
+ * function or of rtnl_fixed_set().
+ */
+const struct rtnl_fixed *rtnl_gateway_routes(uint8_t family, size_t *n);
+
+#define RTNL_WALK_MAX 10000 /* routes */
+/*
+ * Call visit for each route of all tables, except those of wesher and those to
+ * interface skip. A route is usable if it delivers packets and has a carrier. Returns
+ * false if it has not visited them all. Once a host has had more than RTNL_WALK_MAX
+ * routes, they are never listed again.
+ */
+typedef void rtnl_visit(void *arg, const struct ipnet *dst, bool is_usable);
+bool
+rtnl_routes_walk(uint8_t addrlen, unsigned skip, rtnl_visit *visit, void *arg);
+
+#endif
