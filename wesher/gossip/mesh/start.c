@@ -303,7 +303,7 @@ void
 mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 {
 	if (h->version != PRIV_VERSION)
-		fatalx("wesher-policy is of another version: install both "
+		fatalx("wesher-policy is of another version: install all "
 		       "programs from one");
 	if (!check_name(h->name, h->namelen))
 		fatalx("host name: expected 1 to 255 bytes without control "
