@@ -35,19 +35,13 @@ static const struct form {
 };
 
 /* If wesher-policy has ended, the next read tells. */
-void
-serve_send(const struct server *s, const void *p, size_t len)
-{
-	(void)stream_send(s->fd, p, len);
-}
-
 static void
 send_part(const struct server *s, const void *p, size_t len)
 {
 	const struct call_answer head = {.len = (uint32_t)len};
 
-	serve_send(s, &head, sizeof(head));
-	serve_send(s, p, len);
+	(void)stream_send(s->fd, &head, sizeof(head));
+	(void)stream_send(s->fd, p, len);
 }
 
 static int
@@ -126,9 +120,9 @@ serve_link(struct server *s)
 			return OUT_OF_SCOPE;
 		return rtnl_addr_set(call.ifindex, &call.addr);
 	default:
-		if (call.addr.len != 4 ||
-		    (v[0] && !ipnet_contains(&pol->overlay, &call.addr)))
-			return false;
+		if (call.addr.len !=
+		    4) /* the result lies in wesher's own /96 */
+			return OUT_OF_SCOPE;
 		return rtnl_addr_set_ipv6(call.ifindex, &call.addr, v[0] != 0);
 	}
 }
@@ -325,6 +319,6 @@ serve_call(struct server *s)
 			    call.type);
 		s->logged |= 1U << call.type;
 	}
-	serve_send(s, &a, sizeof(a));
+	(void)stream_send(s->fd, &a, sizeof(a));
 	return true;
 }

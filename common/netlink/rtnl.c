@@ -12,7 +12,6 @@
 #include <linux/netconf.h>
 #include <linux/rtnetlink.h>
 
-#include <errno.h>
 #include <string.h>
 
 #include "common/netlink/netlink.h"

@@ -36,7 +36,7 @@ daemon_log_child_exit(int status, bool wanted, bool explained)
 void
 daemon_lost_priv(void)
 {
-	log_errorx(PRIV_PROGRAM " has crashed or was killed; the tunnels stay"
+	log_errorx(PRIV_PROGRAM " has ended unexpectedly; the tunnels stay"
 				"\tevent=died");
 	_exit(1);
 }

@@ -2,7 +2,6 @@
  * wesher status drops root, and prints the daemon's answer as a table, one member,
  * JSON or a graph.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -108,9 +107,8 @@ static unsigned
 status_in_child(void *arg)
 {
 	const struct status_query *r = arg;
-	const int status = status_once(r->c, r->o);
 
-	return fflush(stdout) == EOF ? STATUS_NONE : (unsigned)status;
+	return (unsigned)status_once(r->c, r->o);
 }
 
 /* A child drops its privilege and reads the answer. The parent keeps the terminal, and

@@ -13,7 +13,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -134,10 +133,10 @@ exec_priv(enum exec_priv what, const struct conf *c,
     const struct exec_params *params, char *const *envp, char *err,
     size_t errlen)
 {
-	char path[PATH_MAX], policy[PATH_MAX], gossip[PATH_MAX];
-	struct launch l = {.priv = path,
-	    .policy = policy,
-	    .gossip = gossip,
+	struct programs found;
+	struct launch l = {.priv = found.priv,
+	    .policy = found.policy,
+	    .gossip = found.gossip,
 	    .config_file = params->config_file,
 	    .has_own_name = c->has_own_name,
 	    .on_locked = params->on_locked,
@@ -152,10 +151,7 @@ exec_priv(enum exec_priv what, const struct conf *c,
 	 * key file may be /dev/fd/63.
 	 */
 	closefrom(STDERR_FILENO + 1);
-	if (find_priv(params->priv, path, err, errlen) == -1 ||
-	    find_program(POLICY_PROGRAM, path, policy, err, errlen) == -1 ||
-	    (what == EXEC_START &&
-		find_program(GOSSIP_PROGRAM, path, gossip, err, errlen) == -1))
+	if (find_programs(params->priv, &found, err, errlen) == -1)
 		return -1;
 	if (params->access != NULL)
 		l.access = *params->access;

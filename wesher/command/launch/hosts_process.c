@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include <errno.h>
 #include <grp.h>
 #include <stdio.h>
 #include <string.h>

@@ -6,9 +6,7 @@
  */
 #include <sys/stat.h>
 
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

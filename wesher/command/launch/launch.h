@@ -142,4 +142,15 @@ bool start_undo_is_needed(void);
 /* Make the changes final, and drop the backup. */
 void start_undo_commit(void);
 
+/* programs.c */
+
+struct programs {
+	char priv[PATH_MAX], policy[PATH_MAX], gossip[PATH_MAX];
+};
+
+/* Find the programs without which no daemon starts. explicit is the path of --priv, or
+ * NULL. Returns 0, or -1 with a message in err. */
+int find_programs(
+    const char *explicit, struct programs *out, char *err, size_t errlen);
+
 #endif

@@ -131,3 +131,15 @@ find_priv(const char *explicit, char path[PATH_MAX], char *err, size_t errlen)
 	    strerror(errno));
 	return -1;
 }
+
+int
+find_programs(
+    const char *explicit, struct programs *out, char *err, size_t errlen)
+{
+	if (find_priv(explicit, out->priv, err, errlen) == -1 ||
+	    find_program(POLICY_PROGRAM, out->priv, out->policy, err, errlen) ==
+		-1)
+		return -1;
+	return find_program(
+	    GOSSIP_PROGRAM, out->priv, out->gossip, err, errlen);
+}

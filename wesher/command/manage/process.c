@@ -73,11 +73,12 @@ leave_terminal(int output)
 {
 	int fd;
 
+	if (isatty(STDOUT_FILENO)) /* keeps the order with standard error */
+		(void)setvbuf(stdout, NULL, _IOLBF, 0);
 	for (fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
 		if (isatty(fd) && dup2(output, fd) == -1)
 			return false;
 	closefrom(STDERR_FILENO + 1);
-	(void)setvbuf(stdout, NULL, _IOLBF, 0);
 	return setsid() != -1 && freopen("/dev/null", "r", stdin) != NULL;
 }
 

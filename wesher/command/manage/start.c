@@ -42,9 +42,13 @@ start_check(struct conf *c, const struct options *o, bool allows_empty_rules)
 	struct rules rules;
 	struct runas as;
 	uint8_t *compiled;
+	char err[ERROR_SIZE];
 
 	if (check_user_and_name(c, &as) == -1)
 		return -1;
+	if (geteuid() == 0 && find_programs(o->priv, &(struct programs){0}, err,
+				  sizeof(err)) == -1)
+		return refuse(o, err);
 	if (o->rules_file != NULL) {
 		if ((compiled = rules_file_compile(
 			 o->rules_file, &rules, allows_empty_rules)) == NULL)

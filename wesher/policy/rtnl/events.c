@@ -4,8 +4,6 @@
 #include <netinet/in.h>
 #include <net/if.h> /* before <linux/if.h>, which then omits its names */
 #include <linux/if.h>
-#include <linux/if_addr.h>
-#include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 
 #include <errno.h>

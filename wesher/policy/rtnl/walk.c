@@ -1,12 +1,8 @@
 /* Reads the routes of other programs. */
 #include <sys/socket.h>
 
-#include <linux/if_link.h>
-#include <linux/ip.h>
-#include <linux/netconf.h>
 #include <linux/rtnetlink.h>
 
-#include <errno.h>
 #include <string.h>
 
 #include "wesher/policy/rtnl/rtnl.h"
