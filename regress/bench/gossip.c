@@ -4,7 +4,7 @@
  *
  *	gossip [-w] [-j ADDR] [-n NAME] WESHER DIR ADDR PORT
  *
- * WESHER is the executable; DIR is made, as its state folder. The sockets are
+ * WESHER is wesher-gossip; DIR is made, as its state folder. The sockets are
  * bound to ADDR, or (-w) to the wildcard as an operator's without --bind-addr;
  * -j joins. Prints `pid N` when that process is ready; ends, and ends it, with
  * its standard input. Run as root in a network namespace of its own.

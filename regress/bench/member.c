@@ -116,7 +116,9 @@ folder(const char *path)
 void
 member_start(struct member_stub *m, int exe, const char *dir, int log)
 {
-	struct child c = {.user = {.uid = NOBODY, .gid = NOBODY}, .exe = exe};
+	struct child c = {.user = {.uid = NOBODY, .gid = NOBODY},
+	    .exe = exe,
+	    .interface = DEF_INTERFACE};
 	const int room = SEND_QUEUE;
 	char path[128];
 	int pair[2], i;
