@@ -5,7 +5,7 @@
  *
  *	mesh ours|theirs PROGRAM DIR MEMBERS SECONDS REST
  *
- * PROGRAM is wesher or the benchmark's peer; DIR is an empty folder. Waits
+ * PROGRAM is wesher-gossip or the benchmark's peer; DIR is an empty folder. Waits
  * SECONDS at most, then for REST seconds of rest. Prints one line: members,
  * seconds, CPU s, bytes per member; pairs of which one misses the other at
  * SECONDS or at the end; CPU s and bytes per member of the rest (- without one).

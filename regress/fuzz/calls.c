@@ -98,7 +98,7 @@ check_fixed(const struct rtnl_fixed *want, size_t n)
 static void
 check_expressions(const struct nlattr *list)
 {
-	const struct nlattr *e;
+	struct nlattr *e;
 	char name[40];
 
 	mnl_attr_for_each_nested(e, list)

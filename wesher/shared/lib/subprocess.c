@@ -14,7 +14,8 @@ subprocess_detach(
 {
 	int null, i;
 
-	setproctitle("%s", title);
+	/* libbsd appends a dot to a title that is shorter than the program's name. */
+	setproctitle("%-5s", title);
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid() != parent ||
 	    (null = open("/dev/null", O_RDWR)) == -1 || dup2(null, 0) == -1 ||
 	    dup2(null, 1) == -1 || dup2(null, 2) == -1 ||

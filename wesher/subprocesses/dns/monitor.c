@@ -43,7 +43,7 @@ run_forwarder(const struct dns_shared *shared)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, sv) == -1)
 		return;
 	if ((pid = fork()) == 0) {
-		setproctitle("dns");
+		setproctitle("%-5s", "dns"); /* see subprocess_detach() */
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 ||
 		    getppid() != parent ||
 		    dup2(sv[1], SUBPROCESS_PARENT_FD) == -1)
