@@ -71,6 +71,7 @@ LLVMFuzzerInitialize(int *argc, char ***argv)
 		must(ipaddr_parse(addrs[i], &addr_of[i]) == 0);
 	memset(privkey, 0x40, WG_KEY_LEN);
 	(void)fk_load_key(privkey[0], wgkey.pub);
+	close(FK_KEY_FD); /* a REKEY fails, so that the key stays known */
 	p = calloc(1, sizeof(*p));
 	must(p != NULL && seqpacket_pair(sv) == 0);
 	p->boundary = sv[0];

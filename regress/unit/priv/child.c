@@ -208,6 +208,8 @@ supervise(const struct handover *h)
 	static const int signals[] = {
 	    SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGCHLD};
 	const int pidfd = (int)syscall(SYS_pidfd_open, h->child, 0);
+	const struct sigaction action = {
+	    .sa_handler = pass_on, .sa_flags = SA_RESTART};
 	sigset_t none;
 	int fds[2];
 	size_t i;
@@ -218,7 +220,7 @@ supervise(const struct handover *h)
 		_exit(99);
 	children_use(h);
 	for (i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
-		(void)signal(signals[i], pass_on);
+		(void)sigaction(signals[i], &action, NULL);
 	sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	return fds[0];

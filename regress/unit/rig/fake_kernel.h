@@ -21,6 +21,8 @@
 #include "regress/lib/tables.h"
 
 #define FK_MAX 17000
+/* key_replace() closes it, so no other file may get this number. */
+#define FK_KEY_FD 512
 
 static struct {
 	bool link, up;
@@ -95,8 +97,6 @@ static inline int
 fk_load_key(uint8_t byte, uint8_t pub[WG_KEY_LEN])
 {
 	static int file = -1;
-	/* key_replace() closes it, so no other file may get this number. */
-	const int copy = 512;
 	uint8_t key[WG_KEY_LEN];
 	char text[WGKEY_TEXT_LEN];
 
@@ -104,7 +104,8 @@ fk_load_key(uint8_t byte, uint8_t pub[WG_KEY_LEN])
 		file = memfd_create("key", MFD_CLOEXEC);
 	wgkey_text(memset(key, byte, sizeof(key)), text);
 	if (pwrite(file, text, sizeof(text), 0) != sizeof(text) ||
-	    dup3(file, copy, O_CLOEXEC) == -1 || key_load(copy, pub) == -1)
+	    dup3(file, FK_KEY_FD, O_CLOEXEC) == -1 ||
+	    key_load(FK_KEY_FD, pub) == -1)
 		abort();
 	return file;
 }
@@ -287,7 +288,7 @@ rtnl_routes(unsigned ifindex, const struct ipaddr *src,
 		err[i] = fk.fault;
 	FK_CHANGE(fails);
 	fk.route_calls++;
-	fk_log(ch[0].del ? 'd' : 'a');
+	fk_log(n > 0 && ch[0].del ? 'd' : 'a');
 	for (i = 0; i < n; i++) {
 		err[i] = FK_DONE(fails);
 		if (ch[i].unreachable && ch[i].bits != 0 &&
