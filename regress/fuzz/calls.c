@@ -83,9 +83,12 @@ check_rules(const struct rtnl_rules *want)
 {
 	size_t i;
 
-	for (i = 0; i < want->n; i++)
-		must(!matches_request(&want->rule[i], 0) &&
-		     !matches_request(&want->rule[i], 1000));
+	for (i = 0; i < want->n; i++) {
+		const struct rtnl_rule *r = &want->rule[i];
+
+		must(!matches_request(r, 0) && !matches_request(r, 1000));
+		must(r->uid == GOSSIP_USER || !matches_request(r, r->uid));
+	}
 }
 
 static void

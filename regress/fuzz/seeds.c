@@ -257,10 +257,12 @@ calls(void)
 	    {STEP_RULE, .chain = "local", .addr = {{{.len = 4}, 0}, 0, 1},
 		.proto = IPPROTO_TCP, .verdict = STEP_JUMP, .target = "ping"}};
 	static const struct rtnl_rule rules[] = {
-	    {.table = 254, .to = {{4, {10}}, 8}}, {.table = 254,
-						      .sport = {7946, 7946},
-						      .local = true,
-						      .has_uid = true}};
+	    {.table = 254, .uid = 900, .local = true, .has_uid = true},
+	    {.table = 254, .to = {{4, {10}}, 8}},
+	    {.table = 254,
+		.sport = {7946, 7946},
+		.local = true,
+		.has_uid = true}};
 	static const struct wg_change peers[] = {
 	    {WG_ADD, {{1}, .addr = {4, {10, 0, 0, 2}}}},
 	    {WG_ALLOW, {{1}, .addr = {4, {192, 168, 1}}, .bits = 24}}};
@@ -270,7 +272,7 @@ calls(void)
 	int type;
 
 	one_call(CALL_TABLE_STEPS, steps, 4, sizeof(steps[0]));
-	one_call(CALL_RULES_SET, rules, 2, sizeof(rules[0]));
+	one_call(CALL_RULES_SET, rules, 3, sizeof(rules[0]));
 	one_call(CALL_PEERS, peers, 2, sizeof(peers[0]));
 	one_call(CALL_ROUTES, &route, 1, sizeof(route));
 	one_call(CALL_FIXED_SET, &fixed, 1, sizeof(fixed));

@@ -73,9 +73,9 @@ prepare(void)
 
 	box = (struct policy_rules){.syslog = -1};
 	if ((victim = fork()) == 0) {
-		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+		/* A parent without CAP_KILL cannot even send PR_SET_PDEATHSIG. */
 		while (getppid() == self)
-			pause();
+			(void)poll(NULL, 0, 100);
 		_exit(0);
 	}
 	if (dup2((int)syscall(SYS_pidfd_open, victim, 0), HANDOVER_FD_GOSSIP) ==
