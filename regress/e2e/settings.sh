@@ -30,6 +30,7 @@ syslog_start() { # NAME
 	    for node in /dev/null /dev/urandom /dev/net/tun; do
 		[ ! -e $node ] || { touch /run$node; mount --bind $node /run$node; }
 	    done
+	    ln -sf /proc/self/fd /run/dev/fd # TOMOYO needs it for execveat(2)
 	    mount --rbind /run/dev /dev'
 	on_exec "$1" busybox syslogd -n -O "$DIR/$1.syslog" >/dev/null 2>&1 &
 	PIDS="$PIDS $!"
