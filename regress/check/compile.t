@@ -3,18 +3,20 @@
 . "$(dirname "$0")/lib.sh"
 need gcc
 need clang
-for cc in gcc clang; do
-	out=build-$cc
-	flags="-O2 -g" # some warnings of gcc's depend on it, none of clang's
-	[ $cc = gcc ] || flags=-O0
-	# CI has built the programs under test in this way.
-	[ "$cc:${CI:-}" != gcc:true ] || out=$O
-	# An empty GOPATH_DEBIAN omits the Go programs, which no C compiler reads.
-	check "$cc has no warning" "$MAKE" -s -j"$(nproc)" CI=true CC=$cc \
-	    O="$out" CFLAGS="$flags" CPPFLAGS= LDFLAGS= GOPATH_DEBIAN= \
-	    all test-programs
-done
-
+# CI has built the programs under test in this way. Some of gcc's warnings need -O2.
+out=build-gcc
+[ "${CI:-}" != true ] || out=$O
+# An empty GOPATH_DEBIAN omits the Go programs, which no C compiler reads.
+check "gcc has no warning" "$MAKE" -s -j"$(nproc)" CI=true CC=gcc O="$out" \
+    CFLAGS="-O2 -g" CPPFLAGS= LDFLAGS= GOPATH_DEBIAN= all test-programs
+# All of clang's warnings come from its parser. The files of regress/cross are for
+# other toolchains.
+parse_with_clang() {
+	find common priv wesher regress dist -name '*.c' ! -path 'regress/cross/*' -print0 |
+	    xargs -0 -n 40 -P "$(nproc)" sh -c \
+		'"$0" -s CI=true CC=clang CFLAGS=-O0 CPPFLAGS= syntax FILES="$*"' "$MAKE"
+}
+check "clang has no warning" parse_with_clang
 # gcc 15 warns of a string that leaves no room for its NUL. Older releases report
 # it only among the differences from C++.
 full_strings() { # FILE...
