@@ -823,10 +823,14 @@ test_no_key_stays_on_the_stack(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < WG_KEY_LEN; i++)
-		secret[i] = (uint8_t)(i * 37 + 11);
 	wg_psk_secret = secret;
 	wg_own_key = own;
+	/* ASan's library binds its symbols lazily, and the dynamic linker then saves the vector
+	 * registers on the stack. So each function is first called with a different secret. */
+	wg_psk(own, true, psk);
+	(void)!pread(fd, stack, sizeof(stack), (off_t)(frame - sizeof(stack)));
+	for (i = 0; i < WG_KEY_LEN; i++)
+		secret[i] = (uint8_t)(i * 37 + 11);
 	wg_psk(own, true, psk);
 	n = pread(fd, stack, sizeof(stack), (off_t)(frame - sizeof(stack)));
 	close(fd);
