@@ -432,7 +432,6 @@ struct table {
 	/* The table of an earlier run is deleted when the start has succeeded. */
 	bool is_unneeded;
 	bool has_filter; /* the loaded table has the access rule chains */
-	bool falls_back; /* load default deny in place of the access rules */
 	bool is_cut; /* no filter could be loaded, so the peers are removed */
 	bool lost_peers; /* the next repair must restore the removed peers */
 	struct priv_result reported; /* the filter state that was sent last */
@@ -589,7 +588,8 @@ void filter_write(struct priv *p, const struct rules *r, const char *base);
 
 /* table.c */
 
-/* Load the nftables table, unless it is not needed. 0, or -errno and no change. */
+/* Load the nftables table, unless it is not needed. With falls_back it has default deny in
+ * place of the access rules. 0, or -errno and no change. */
 int table_try_load(struct priv *p, bool falls_back);
 /* Like table_try_load(), but on failure a host with access rules falls back to
  * default deny and returns 0. If that fails too, all tunnels are removed. */

@@ -132,7 +132,6 @@ table_try_load(struct priv *p, bool falls_back)
 	const bool filters = policy_filters(&p->env);
 	int err = 0;
 
-	t->falls_back = falls_back;
 	if (t->has_forwarding_chains || filters)
 		err = write_table(p, falls_back);
 	else if (t->has_filter &&

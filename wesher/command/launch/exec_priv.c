@@ -122,7 +122,7 @@ exec_priv_with(enum exec_priv what, const struct conf *c,
 	    errno == EACCES || errno == EPERM
 		? "check its mode, noexec, and any allow-list of programs"
 		: "install wesher again");
-	/* Otherwise it would report a crash of wesher-priv. */
+	/* Otherwise wesher-policy would report a crash of wesher-priv. */
 	(void)syscall(
 	    SYS_pidfd_send_signal, HANDOVER_FD_POLICY, SIGKILL, NULL, 0);
 	return -1;

@@ -18,7 +18,7 @@
 #include "wesher/command/launch/launch_int.h"
 
 #define SPARE_FDS 12 /* for netlink, resolv.conf and the C library */
-#define NOBODY	  65534
+#define NOBODY_ID 65534 /* the uid and gid of the user nobody */
 
 void
 pass_fd(struct handover *h, enum handover_fd number, int fd)
@@ -108,7 +108,7 @@ exec_policy(struct handover *h, const struct launch *l, struct runas as)
 	if (as.uid != 0)
 		h->layers |= PRIV_LAYER_USER;
 	else if (h->child != 0)
-		as = (struct runas){NOBODY, NOBODY};
+		as = (struct runas){NOBODY_ID, NOBODY_ID};
 	if (privileges_drop(&as, 0))
 		h->layers |= PRIV_LAYER_BOUND;
 	write_handover(h, parts.b, parts.len);

@@ -1,4 +1,4 @@
-/* The child processes of the commands that change the daemon. */
+/* The child processes of the commands that change the daemon or read its answers. */
 #include <sys/wait.h>
 
 #include <ctype.h>
@@ -45,7 +45,7 @@ process_wait(pid_t pid)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-/* Of a compromised child's escape sequences only colours may reach the terminal. */
+/* The child may be compromised, so only text and colours may reach the terminal. */
 static void
 show_output(int from, FILE *terminal)
 {
