@@ -64,6 +64,17 @@ sub result {
 	return $self->SUPER::result($result);
 }
 
+# prove would add the CPU time of all tests that ended while this one ran.
+sub time_report {
+	my ($self, $formatter, $parser) = @_;
+	my (undef, undef, $user, $system) = @{$parser->end_times};
+	my $cpu = $user + $system - ($formatter->{cpu} // 0);
+
+	$formatter->{cpu} = $user + $system;
+	return sprintf(" %5.1f s, %5.1f s of CPU",
+	    $parser->end_time - $parser->start_time, $cpu);
+}
+
 # What a test remarks is of interest when it failed.
 sub close_test {
 	my ($self) = @_;
