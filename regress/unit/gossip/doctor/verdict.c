@@ -1,4 +1,4 @@
-/* The evidence that must not raise an alarm, and how long a finding lasts. */
+/* Which evidence names which fault, which raises no alarm, and how long a finding lasts. */
 #include "regress/unit/rig/mesh.h"
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -66,6 +66,91 @@ test_silence_has_other_explanations(void **state)
 }
 
 static void
+assert_blames(const struct evidence *e, const char *code, const char *subject,
+    const char *words)
+{
+	const struct problem *p;
+
+	assert_string_equal(listed(e), code);
+	p = &w.mesh->problems.v[0];
+	assert_string_equal(p->subject, subject);
+	assert_non_null(strstr(p->cause, words));
+}
+
+static void
+test_where_probes_are_lost(void **state)
+{
+	const struct evidence closed = closed_port();
+	struct evidence e;
+
+	(void)state;
+	counted(self_wall(&w.mesh->self), 0);
+	e = closed;
+	e.sent = PROBE_MISROUTED;
+	assert_blames(
+	    &e, "route_conflict", "node2", "this host does not route");
+	e.sent = PROBE_DENIED;
+	assert_blames(&e, "host_firewall", "self", "outgoing");
+	e = closed;
+	e.sent_back = PROBE_MISROUTED;
+	assert_blames(&e, "route_conflict", "node2", "it does not route");
+	e.sent_back = PROBE_DENIED;
+	assert_blames(&e, "host_firewall", "node2", "outgoing");
+	e = closed;
+	e.far_rx.increase = 50000;
+	assert_blames(&e, "host_firewall", "node2", "incoming");
+	e.rx.increase = 50000;
+	assert_blames(&e, "host_firewall", "self", "incoming");
+	/* Handshakes and keepalives are no probes. */
+	e.rx.increase = e.far_rx.increase = 500;
+	assert_blames(&e, "filtered", "node2", "");
+	e.refusal = REFUSES_PSK;
+	assert_blames(&e, "psk_mismatch", "node2", "it requires");
+}
+
+static void
+test_one_direction_fails(void **state)
+{
+	struct evidence e = closed_port();
+
+	(void)state;
+	e.search.largest = e.search.mtu;
+	assert_blames(&e, "filtered", "node2", "");
+	e.small_backs = 25;
+	assert_blames(&e, "mtu", "node2", "its large packets");
+	assert_false(evidence_is_complete(&e));
+	e.full_backs = 1;
+	assert_true(evidence_is_complete(&e));
+	assert_string_equal(listed(&e), "");
+	assert_false(
+	    tunnel_verdict_of(&w.mesh->self, member, &e).is_gossip_blocked);
+	e.expects_outside_acks = true;
+	e.outside_acks = 0;
+	assert_true(
+	    tunnel_verdict_of(&w.mesh->self, member, &e).is_gossip_blocked);
+}
+
+static void
+test_ping_excuses_only_the_firewall_that_it_passed(void **state)
+{
+	struct evidence e = closed_port();
+	struct findings *all = &w.mesh->probes.findings;
+
+	(void)state;
+	e.far_rx.increase = 50000;
+	assert_string_equal(listed(&e), "host_firewall");
+	findings_excuse(all, &w.mesh->self, "self");
+	assert_true(findings_have(all, member));
+	findings_excuse(all, &w.mesh->self, "node2");
+	(void)listed(&e);
+	assert_false(findings_have(all, member));
+	e.sent_back = PROBE_DENIED;
+	(void)listed(&e);
+	findings_excuse(all, &w.mesh->self, "node2");
+	assert_true(findings_have(all, member));
+}
+
+static void
 test_packet_loss_is_no_size_limit(void **state)
 {
 	struct evidence e = closed_port();
@@ -103,6 +188,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    T(test_silence_has_other_explanations),
+	    T(test_where_probes_are_lost), T(test_one_direction_fails),
+	    T(test_ping_excuses_only_the_firewall_that_it_passed),
 	    T(test_packet_loss_is_no_size_limit), T(test_finding_ends)};
 
 	return cmocka_run_group_tests_name("verdict", tests, NULL, NULL);

@@ -1,0 +1,163 @@
+/* What `wesher set` writes into the file, and which changes it refuses. */
+#include "regress/unit/rig/host.h"
+
+static void
+test_flags_move_into_the_file(void **state)
+{
+	(void)state;
+	begin_host();
+	write_file("/etc/local.rules", "pass from desk to laptop tcp 22\n");
+	works("WESHER_OVERLAY_NET=10.77.0.0/16 wesher --rules-file local.rules "
+	      "--mtu 1300" JOIN);
+	works("wesher set --keepalive 25");
+	assert_int_equal(stand_in->conf.mtu, 1300);
+	assert_int_equal(stand_in->conf.overlay.bits, 16);
+	assert_non_null(strstr(text_of(CONF), "rules-file /etc/local.rules\n"));
+	assert_null(strstr(text_of(CONF), "cluster-key"));
+	works("wesher set --mtu 1310");
+	works("wesher leave");
+	works("wesher");
+	assert_int_equal(stand_in->conf.mtu, 1310);
+	assert_true(stand_in->conf.has_local_rules);
+}
+
+static void
+test_down_keeps_flags_and_leave_does_not(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher --mtu 1300" JOIN);
+	answers(0, "--mtu 1300 is not saved", "wesher leave");
+	works("wesher --mtu 1330");
+	works("wesher down");
+	answers(0, "`wesher up` starts the daemon", "wesher set --keepalive 9");
+	assert_false(stand_in->has_interface);
+	works("wesher up");
+	assert_int_equal(stand_in->conf.mtu, 1330);
+}
+
+static void
+test_only_a_change_restarts(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher --mtu 1300" JOIN);
+	works("wesher set --mtu 1300");
+	works("wesher up" JOIN);
+	assert_int_equal(stand_in->starts, 1);
+	write_file(CONF, "mtu 1310\n");
+	works("wesher reload");
+	assert_int_equal(stand_in->conf.mtu, 1310);
+	assert_int_equal(stand_in->leaves, 0);
+}
+
+static void
+test_a_value_replaces_what_it_excludes(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher set --bind-iface eth0 --accept-routes 192.168.75.0/24");
+	works("wesher set --bind-addr 192.0.2.9");
+	assert_null(strstr(text_of(CONF), "bind-iface"));
+	answers(0, "to keep 192.168.75.0/24",
+	    "wesher set --accept-routes 192.168.76.0/24");
+}
+
+static void
+test_a_foreground_daemon_belongs_to_its_terminal(void **state)
+{
+	(void)state;
+	begin_host();
+	works("WESHER_HOLD_DOWN=5m wesher -d --keepalive 20" JOIN);
+	refused("command line sets keepalive", "wesher set --keepalive 30");
+	refused("environment sets hold-down", "wesher set --hold-down 6m");
+	answers(3, "runs in the foreground", "wesher set --mtu 1340");
+	assert_int_equal(stand_in->starts, 1);
+	assert_string_equal(text_of(CONF), "mtu 1340\n");
+}
+
+static void
+test_a_member_keeps_what_could_cut_it_off(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up" JOIN);
+	refused(
+	    "could cut this host off", "wesher set --overlay-net 10.9.0.0/16");
+	refused("could cut this host off", "wesher set --cluster-port 7999");
+	refused("could cut this host off", "wesher set --admin-key " ADMIN_KEY);
+	refused("--init would discard", "wesher up --init" JOIN);
+	refused("different mesh", "wesher up --cluster-key " OTHER_KEY);
+	stand_in->members_are_down = true;
+	refused("could cut this host off", "wesher set --cluster-port 7999");
+	refused("different mesh", "wesher up --cluster-key " OTHER_KEY);
+}
+
+static void
+test_a_host_that_never_joined_may_begin_anew(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher --cluster-port 7000" JOIN);
+	works("wesher set --cluster-port=");
+	assert_int_equal(stand_in->leaves, 1);
+	assert_true(stand_in->has_members);
+}
+
+static void
+test_a_renamed_host_keeps_its_name(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up" JOIN);
+	assert_null(strstr(text_of(CONF), "hostname"));
+	assert_int_equal(sethostname("dhcp-17", 7), 0);
+	refused("`wesher set --hostname laptop`", "wesher set --keepalive 25");
+	works("wesher set --hostname laptop --keepalive 25");
+	works("wesher reload");
+	assert_string_equal(stand_in->conf.hostname, "laptop");
+	refused("a new member", "wesher set --hostname other");
+}
+
+static void
+test_files_that_cannot_serve(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up" JOIN);
+	write_file("/etc/empty.rules", "");
+	refused("--rules-file", "wesher set --rules-file /etc/empty.rules");
+	refused(
+	    "a restart cannot read that", "wesher set --psk-file /dev/stdin");
+	assert_int_equal(chmod(CONF, 0444), 0);
+	refused("no write permission", "wesher set --mtu 1320");
+}
+
+static void
+test_a_broken_file_stops_only_starts(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up" JOIN);
+	write_file(CONF, "join vps\nmtu 13oo\n");
+	refused(CONF ":2: ", "wesher reload");
+	works("wesher leave");
+	refused(CONF ":2: ", "wesher");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {T(test_flags_move_into_the_file),
+	    T(test_down_keeps_flags_and_leave_does_not),
+	    T(test_only_a_change_restarts),
+	    T(test_a_value_replaces_what_it_excludes),
+	    T(test_a_foreground_daemon_belongs_to_its_terminal),
+	    T(test_a_member_keeps_what_could_cut_it_off),
+	    T(test_a_host_that_never_joined_may_begin_anew),
+	    T(test_a_renamed_host_keeps_its_name),
+	    T(test_files_that_cannot_serve),
+	    T(test_a_broken_file_stops_only_starts)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,51 @@
+/* What `wesher up` and `wesher set` conclude from the status of the daemon. */
+#include "regress/unit/rig/host.h"
+
+static void
+test_the_exit_status_of_up(void **state)
+{
+	(void)state;
+	begin_host();
+	refused("in no mesh", "wesher up --mtu 1290");
+	answers(3, "(wrong_key)",
+	    "wesher up --mtu 1300 --join vps --cluster-key " OTHER_KEY);
+	answers(0, "laptop is up at 10.0.0.9, with 1 other member online",
+	    "wesher up --cluster-key " KEY);
+	assert_null(strstr(said, "ping"));
+	assert_int_equal(stand_in->conf.mtu, 1300);
+	assert_false(exists(SAVED ".up.once"));
+	works("wesher down");
+	stand_in->members_are_down = true;
+	answers(3, "none of the known members answers", "wesher up");
+}
+
+static void
+test_alone_or_without_tunnels(void **state)
+{
+	(void)state;
+	begin_host();
+	answers(0, "add --join HOST", "wesher up --cluster-key " KEY);
+	answers(0, "no member answers a ping",
+	    "wesher up --join vps --wireguard-port 51999");
+}
+
+static void
+test_exit_nodes(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up" JOIN);
+	refused("did you mean vps?", "wesher set --exit-node vsp");
+	refused("or no exit node", "wesher set --exit-node desk");
+	works("wesher set --exit-node desk,vps");
+	works("wesher set --exit-node=");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {T(test_the_exit_status_of_up),
+	    T(test_alone_or_without_tunnels), T(test_exit_nodes)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,69 @@
+/* What `wesher -n` finds, and which source of a setting a start uses. */
+#include "regress/unit/rig/host.h"
+
+static void
+test_check_finds_the_usual_mistakes(void **state)
+{
+	static const char *const mistakes[][2] = {
+	    {"exitnode vps\n", "exit-node"},
+	    {"mtu 12\n", CONF ":1: "},
+	    {"mtu\n", CONF ":1: "},
+	    {"mtu 1300\nmtu 1400\n", CONF ":2: "},
+	    {"exit-node vps\nadvertise-exit-node\n", "cannot be used with"},
+	    {"init\n", CONF ":1: "},
+	    {"interface wglab\n", CONF ":1: "},
+	    {"cluster-key " KEY "\n", CONF ":1: "},
+	    {"user nobody\n", "no user nobody"},
+	    {"admission require\n", "give --admin-key"},
+	    {"require-rules 1\n", "need --admin-key"},
+	    {"rules-file /etc/none\n", "/etc/none"},
+	    {"rules-file /etc/bad.rules\n", "correct that file"},
+	    {"rules-file good.rules\n", CONF ":1: "},
+	};
+	size_t i;
+
+	(void)state;
+	begin_host();
+	write_file("/etc/bad.rules", "pass from any to any tcp 0\n");
+	write_file("/etc/good.rules", "pass from any to any tcp 22\n");
+	for (i = 0; i < sizeof(mistakes) / sizeof(mistakes[0]); i++) {
+		write_file(CONF, mistakes[i][0]);
+		refused(mistakes[i][1], "wesher -n");
+		assert_null(strstr(said, KEY));
+	}
+	refused("/etc/none.conf", "wesher -n -f /etc/none.conf");
+	write_file(CONF, "rules-file /etc/good.rules\n");
+	answers(0, "configuration OK", "wesher -n" JOIN);
+	assert_false(exists(PRIV_DIR) || exists(RUN_DIR));
+}
+
+static void
+test_sources(void **state)
+{
+	(void)state;
+	begin_host();
+	write_file("/etc/key", KEY "\n");
+	write_file(CONF, "cluster-key-file /etc/key\njoin vps\njoin "
+			 "desk\nexit-node vps\nmtu 1300\nkeepalive 10\n");
+	works("wesher");
+	assert_true(
+	    stand_in->has_members && stand_in->conf.ranges.uses_exit_node);
+	assert_int_equal(stand_in->conf.njoin, 2);
+	answers(0, "\"pending\": []", "wesher config --json");
+	works("wesher leave");
+	works("WESHER_MTU=1320 WESHER_KEEPALIVE=11 wesher --keepalive 12 "
+	      "--exit-node=");
+	assert_int_equal(stand_in->conf.mtu, 1320);
+	assert_int_equal(stand_in->conf.keepalive, 12);
+	assert_false(stand_in->conf.ranges.uses_exit_node);
+	answers(0, "environment", "wesher config");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    T(test_check_finds_the_usual_mistakes), T(test_sources)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,383 @@
+#ifndef REGRESS_UNIT_RIG_HOST_H
+#define REGRESS_UNIT_RIG_HOST_H
+
+/*
+ * The real commands on a host with an empty /etc, /run and /var/lib. A start goes as far as
+ * exec_priv(), and leaves a stand-in for the daemon, which answers `status`. Sleeping shifts
+ * the clock, so that no timeout takes time.
+ *
+ * The stand-in joins a mesh of vps, an exit node, and desk. These settings make it fail:
+ *
+ *	--metrics		the start fails
+ *	--bind-iface		no member answers
+ *	--wireguard-port 51999	no tunnel works
+ *	--require-psk		no member has the preshared key
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/cli/cli.h"
+#include "wesher/command/client/client.h"
+#include "wesher/command/launch/launch_int.h"
+#include "wesher/command/manage/manage.h"
+
+#define KEY	  "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
+#define OTHER_KEY "AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI="
+#define ADMIN_KEY "KRCznlYye0KGVa4klG+hc1A9KKCi+HI5ofr4V9Fx1ik="
+#define JOIN	  " --cluster-key " KEY " --join vps"
+#define CONF	  DEF_ADMIN_DIR "/wgoverlay.conf"
+#define SAVED	  PRIV_DIR "/wgoverlay"
+#define STATE	  STATE_DIR "/wgoverlay"
+
+/* All processes of a test share this. */
+static struct stand_in {
+	pid_t pid;
+	unsigned starts, leaves;
+	struct conf conf; /* of the last start that succeeded */
+	uint8_t key[CLUSTER_KEY_LEN];
+	bool has_members, has_interface;
+	bool members_are_down;
+} * stand_in;
+
+static char said[4096]; /* the output of the last command */
+static int64_t clock_shift;
+
+static inline void
+write_file(const char *path, const char *text)
+{
+	FILE *f = fopen(path, "w");
+
+	assert_non_null(f);
+	fputs(text, f);
+	assert_int_equal(fclose(f), 0);
+}
+
+/* Returns "" for a missing file. */
+static inline const char *
+text_of(const char *path)
+{
+	static char text[sizeof(said)];
+	FILE *f = fopen(path, "r");
+
+	text[f != NULL ? fread(text, 1, sizeof(text) - 1, f) : 0] = '\0';
+	if (f != NULL)
+		fclose(f);
+	return text;
+}
+
+static inline bool
+exists(const char *path)
+{
+	return access(path, F_OK) == 0;
+}
+
+/* ---- the stand-in */
+
+static const char *
+join_state(void)
+{
+	if (stand_in->conf.njoin == 0 && !stand_in->has_members)
+		return "alone";
+	return stand_in->key[0] == 1 && stand_in->conf.bind_iface[0] == '\0' &&
+		       stand_in->conf.cluster_port == DEF_CLUSTER_PORT &&
+		       !stand_in->members_are_down
+		   ? "joined"
+		   : "joining";
+}
+
+static void
+save_state(void)
+{
+	char key[BASE64_SIZE(CLUSTER_KEY_LEN)];
+
+	stand_in->has_members |= strcmp(join_state(), "joined") == 0;
+	sodium_bin2base64(
+	    key, sizeof(key), stand_in->key, CLUSTER_KEY_LEN, BASE64);
+	(void)mkdir(STATE_DIR, 0755);
+	(void)mkdir(STATE, 0755);
+	write_file(STATE "/" STATE_FILE,
+	    pool_printf("{\"ClusterKey\": \"%s\", \"Nodes\": [%s]}", key,
+		stand_in->has_members
+		    ? "{\"Name\": \"vps\", \"Addr\": \"192.0.2.1\"}"
+		    : ""));
+}
+
+static void
+answer_status(int fd)
+{
+	const bool has_joined = strcmp(join_state(), "joined") == 0;
+	const bool has_wrong_key = stand_in->key[0] != 1 &&
+				   stand_in->conf.njoin > 0;
+
+	dprintf(fd,
+	    "{\"name\": \"%s\", \"overlay_addr\": \"10.0.0.9\", \"join\": "
+	    "\"%s\","
+	    "\"psk_mode\": \"%s\", \"mesh\": {\"alive\": %d}, \"members\": ["
+	    "{\"name\": \"vps\", \"state\": \"alive\", \"overlay\": "
+	    "\"10.0.0.1\"},"
+	    "{\"name\": \"desk\", \"state\": \"failed\", \"psk\": true}],"
+	    "\"routes\": [{\"prefix\": \"0.0.0.0/0\", \"router\": \"vps\"}],"
+	    "\"problems\": [%s]}",
+	    stand_in->conf.hostname, join_state(),
+	    stand_in->conf.requires_psk ? "require" : "off", has_joined ? 2 : 1,
+	    has_wrong_key ? "{\"code\": \"wrong_key\"}" : "");
+}
+
+static void
+on_signal(int signal)
+{
+	if (signal == SIGINT) {
+		stand_in->has_interface = false;
+		stand_in->leaves++;
+	}
+	stand_in->pid = 0;
+	_exit(0);
+}
+
+static _Noreturn void
+run_stand_in(const struct conf *c, const struct exec_params *p, int ready)
+{
+	struct pollfd listener = {.events = POLLIN};
+	char line[64];
+	int fd;
+
+	(void)alarm(600); /* in case the test crashes */
+	(void)pidfile_lock(RUN_DIR, c->interface, ready + 10);
+	p->on_locked(c);
+	if (c->metrics[0] != '\0')
+		fatalx("--metrics: the port is in use");
+	stand_in->conf = *c;
+	stand_in->has_members &= !c->init;
+	if (c->nkeys > 0)
+		memcpy(stand_in->key, c->keys[0], CLUSTER_KEY_LEN);
+	save_state();
+	listener.fd = listen_control(RUN_DIR, c);
+	if (p->on_ready != NULL)
+		p->on_ready(c);
+	(void)signal(SIGINT, on_signal);
+	(void)signal(SIGUSR1, on_signal);
+	(void)signal(SIGPIPE, SIG_IGN);
+	stand_in->pid = getpid();
+	stand_in->has_interface = true;
+	stand_in->starts++;
+	close(STDOUT_FILENO);
+	close(STDERR_FILENO);
+	if (write(ready, "", 1) != 1)
+		_exit(1);
+	while (poll(&listener, 1, -1) == 1) {
+		fd = accept(listener.fd, NULL, NULL);
+		if (read(fd, line, sizeof(line)) > 0)
+			answer_status(fd);
+		close(fd);
+	}
+	_exit(1);
+}
+
+/* ---- what the Makefile replaces with --wrap */
+
+__typeof__(exec_priv) __wrap_exec_priv;
+__typeof__(find_programs) __wrap_find_programs;
+__typeof__(icmp_echo_can_send) __wrap_icmp_echo_can_send;
+__typeof__(icmp_echo_any) __wrap_icmp_echo_any;
+__typeof__(if_nametoindex) __wrap_if_nametoindex;
+__typeof__(clock_now) __wrap_clock_now, __real_clock_now;
+int __wrap_poll(struct pollfd *fds, nfds_t n, int ms);
+int __real_poll(struct pollfd *fds, nfds_t n, int ms);
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+int
+__wrap_exec_priv(enum exec_priv what, const struct conf *c,
+    const struct exec_params *p, char *const *envp, char *err, size_t errlen)
+{
+	int ready[2];
+	char byte;
+
+	closefrom(STDERR_FILENO + 1);
+	if (what == EXEC_REMOVE) {
+		stand_in->has_interface = false;
+		_exit(0);
+	}
+	if (pipe(ready) == -1)
+		fatal("pipe");
+	if (fork() == 0)
+		run_stand_in(c, p, ready[1]);
+	close(ready[1]);
+	if (read(ready[0], &byte, 1) == 1)
+		_exit(0);
+	(void)wait(NULL);
+	_exit(1);
+}
+
+int
+__wrap_find_programs(
+    const char *explicit, struct programs *out, char *err, size_t errlen)
+{
+	return 0;
+}
+
+bool
+__wrap_icmp_echo_can_send(const struct icmp_echo *e, const struct ipaddr *to)
+{
+	return true;
+}
+
+bool
+__wrap_icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets,
+    size_t n, int timeout)
+{
+	return n > 0 && stand_in->conf.wireguard_port != 51999;
+}
+
+unsigned
+__wrap_if_nametoindex(const char *name)
+{
+	return stand_in->has_interface;
+}
+
+#pragma GCC diagnostic pop
+
+int64_t
+__wrap_clock_now(void)
+{
+	return __real_clock_now() + clock_shift;
+}
+
+int
+__wrap_poll(struct pollfd *fds, nfds_t n, int ms)
+{
+	if (n > 0)
+		return __real_poll(fds, n, ms);
+	clock_shift += 5 * US_PER_S;
+	return 0;
+}
+
+/* ---- commands */
+
+static _Noreturn void
+run_line(const char *line)
+{
+	static struct conf c;
+	static struct options o;
+	char words[512], *rest = words, *argv[32] = {0}, *word;
+	char err[OPT_LINE];
+	int argc = 0, status = 1;
+
+	if (freopen("/run/said", "w", stdout) == NULL || chdir("/etc") == -1 ||
+	    dup2(STDOUT_FILENO, STDERR_FILENO) == -1 || clearenv() != 0 ||
+	    setenv("PATH", "/run:/usr/bin:/bin", 1) == -1)
+		_exit(99);
+	strlcpy(words, line, sizeof(words));
+	while ((word = strsep(&rest, " ")) != NULL)
+		if (argc == 0 && strchr(word, '=') != NULL)
+			(void)putenv(word);
+		else
+			argv[argc++] = word;
+	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
+	config_use_dir(DEF_ADMIN_DIR);
+	if (options_parse(argc, argv, environ, &c, &o, err, sizeof(err)) == -1)
+		log_errorx("%s", err);
+	else
+		status = command_run(&c, &o);
+	exit(status);
+}
+
+/* Run a line such as "WESHER_MTU=1300 wesher -n" in /etc. It must end with that status, and
+ * print those words. */
+static inline void
+answers(int status, const char *words, const char *line)
+{
+	pid_t pid;
+	int got;
+
+	(void)fflush(NULL);
+	if ((pid = fork()) == 0)
+		run_line(line);
+	got = process_wait(pid);
+	strlcpy(said, text_of("/run/said"), sizeof(said));
+	if (got != status || strstr(said, words) == NULL)
+		fail_msg("%s: wanted %d and \"%s\", got %d and \"%s\"", line,
+		    status, words, got, said);
+}
+
+static inline void
+works(const char *line)
+{
+	answers(0, "", line);
+}
+
+/* The command fails with those words, and touches neither the daemon nor the file. */
+static inline void
+refused(const char *words, const char *line)
+{
+	const pid_t pid = stand_in->pid;
+	const char *conf = pool_printf("%s", text_of(CONF));
+
+	answers(1, words, line);
+	assert_int_equal(stand_in->pid, pid);
+	assert_string_equal(text_of(CONF), conf);
+}
+
+static const char *const private_dirs[] = {"/etc", "/run", "/var/lib", "/dev"};
+
+static inline void
+begin_host(void)
+{
+	size_t i;
+
+	if (unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS) == -1 ||
+	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) == -1)
+		skip();
+	for (i = 0; i < sizeof(private_dirs) / sizeof(private_dirs[0]); i++)
+		assert_int_equal(
+		    mount("none", private_dirs[i], "tmpfs", 0, "mode=755"), 0);
+	(void)umask(022);
+	write_file("/dev/null", "");
+	write_file("/etc/passwd", "_wesher:x:64990:64990::/:/bin/false\n");
+	write_file("/etc/hosts", "");
+	assert_int_equal(mkdir(DEF_ADMIN_DIR, 0755), 0);
+	assert_int_equal(sethostname("laptop", 6), 0);
+}
+
+static int
+setup(void **state)
+{
+	(void)state;
+	stand_in = mmap(NULL, sizeof(*stand_in), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	return stand_in == MAP_FAILED || sodium_init() == -1 ? -1 : 0;
+}
+
+static int
+teardown(void **state)
+{
+	(void)state;
+	if (stand_in->pid != 0)
+		(void)kill(stand_in->pid, SIGKILL);
+	pool_free();
+	return munmap(stand_in, sizeof(*stand_in));
+}
+
+/* Each test calls begin_host() first, which skips it without root. */
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+#endif
