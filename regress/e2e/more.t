@@ -8,4 +8,4 @@ if ! has_kernel_wireguard; then
 fi
 scenarios=$(regress/lib/scenarios more) || exit 1
 # shellcheck disable=SC2086
-exec regress/lib/together -j 8 $scenarios
+exec regress/lib/together -j 10 $scenarios

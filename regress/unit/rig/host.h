@@ -251,7 +251,8 @@ __wrap_icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets,
 unsigned
 __wrap_if_nametoindex(const char *name)
 {
-	return stand_in->has_interface;
+	return stand_in->has_interface &&
+	       strcmp(name, stand_in->conf.interface) == 0;
 }
 
 #pragma GCC diagnostic pop

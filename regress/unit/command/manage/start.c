@@ -50,6 +50,10 @@ test_sources(void **state)
 	    stand_in->has_members && stand_in->conf.ranges.uses_exit_node);
 	assert_int_equal(stand_in->conf.njoin, 2);
 	answers(0, "\"pending\": []", "wesher config --json");
+	write_file(CONF ".new", pool_printf("%shold-down 5m\n", text_of(CONF)));
+	assert_int_equal(rename(CONF ".new", CONF), 0);
+	works("wesher config --json");
+	assert_non_null(strstr(strstr(said, "\"pending\""), "hold-down"));
 	works("wesher leave");
 	works("WESHER_MTU=1320 WESHER_KEEPALIVE=11 wesher --keepalive 12 "
 	      "--exit-node=");
@@ -59,11 +63,24 @@ test_sources(void **state)
 	answers(0, "environment", "wesher config");
 }
 
+static void
+test_a_mesh_on_a_different_interface_is_named(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher --interface wglab");
+	answers(0, "give --interface wglab", "wesher key --new-wireguard");
+	answers(0, "give --interface wglab", "wesher leave --interface wglba");
+	answers(0, "give --interface wglab", "wesher leave");
+	assert_int_equal(stand_in->leaves, 0);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    T(test_check_finds_the_usual_mistakes), T(test_sources)};
+	    T(test_check_finds_the_usual_mistakes), T(test_sources),
+	    T(test_a_mesh_on_a_different_interface_is_named)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -428,7 +428,6 @@ hostile_14_tunnels(void **state)
 		assert_int_equal(why_of(name), PEER_OK);
 		assert_false(was_deleted(k));
 	}
-	run_for(300 * US_PER_S, true);
 	assert_in_range(w.saved_nodes + w.saved_failed, 1, MAX_PEERS);
 }
 
