@@ -14,14 +14,21 @@ check "once more" tarball b
 check "the same bytes" cmp "$OUT/a/wesher-$version.tar.gz" \
     "$OUT/b/wesher-$version.tar.gz"
 
+# package.t and spec.t build the whole tarball. All programs have the same rules, so
+# outside of check-long the smallest stands for them.
+ALL="wesher wesher-priv wesher-policy wesher-gossip wesher-hosts"
+programs=wesher-priv
+[ "${LENGTH:-}" != long ] || programs=$ALL
 build() { # FOLDER
+	# shellcheck disable=SC2046,SC2086
 	mkdir -p "$OUT/$1" &&
 	    tar -xzf "$OUT/a/wesher-$version.tar.gz" -C "$OUT/$1" &&
-	    "$MAKE" -s -j2 -C "$OUT/$1/wesher-$version" O=build CFLAGS="-O0 -g" all
+	    "$MAKE" -s -j2 -C "$OUT/$1/wesher-$version" O=build CFLAGS="-O0 -g" \
+		$(printf 'build/%s\n' $programs)
 }
 check "the tarball builds with make alone" build one
 check "elsewhere, too" build another/longer/place
-for p in wesher wesher-priv wesher-policy wesher-gossip wesher-hosts; do
+for p in $programs; do
 	check "$p: the same bytes" cmp "$OUT/one/wesher-$version/build/$p" \
 	    "$OUT/another/longer/place/wesher-$version/build/$p"
 	check "$p tells no place" not grep -qF "$OUT" \

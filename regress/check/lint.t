@@ -1,6 +1,6 @@
 #!/bin/sh
-# clang-tidy on all C files, and shellcheck on all scripts. In check-long the
-# analyzer follows each function further.
+# clang's warnings and clang-tidy on all C files, and shellcheck on all scripts. In
+# check-long the analyzer follows each function further.
 . "$(dirname "$0")/lib.sh"
 need clang-tidy
 need shellcheck
@@ -11,7 +11,11 @@ tidy() {
 	find common priv wesher regress dist -name '*.c' -print0 |
 	    xargs -0 -n 8 -P "$(nproc)" sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
 }
-check "clang-tidy has nothing to say" tidy
+check "clang and clang-tidy have nothing to say" tidy
+cp .clang-tidy "$OUT"
+echo 'int unprototyped(void) { return 0; }' >"$OUT/warns.c"
+check "a warning of clang would be an error" \
+    eval '! "$MAKE" -s tidy FILES="$OUT/warns.c" >"$OUT/said" && grep missing-prototypes "$OUT/said"'
 
 # Words are split on purpose, and lib.sh sets what seems unset.
 lint_scripts() {

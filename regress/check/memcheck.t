@@ -2,8 +2,8 @@
 # The unit programs under valgrind memcheck: no invalid access, no use of what was
 # never set, no lost memory. ALL=1 (make memcheck, check-long): each of them, built
 # with SANDBOX=no, some minutes; else those of the readers of what strangers send,
-# which enter no sandbox. command/launch/exec_priv needs pidfd_open(2), which valgrind lacks,
-# and policy/table tests the kernel.
+# which enter no sandbox. command/launch/exec_priv and the users of rig/host.h need
+# pidfd_open(2), which valgrind lacks, and policy/table tests the kernel.
 . "$(dirname "$0")/lib.sh"
 need valgrind
 D=$O
@@ -18,7 +18,7 @@ if [ -n "${ALL:-}" ]; then
 		name=${name%.c}
 		case $name in
 		command/launch/exec_priv | policy/table) ;;
-		*) names="$names $name" ;;
+		*) grep -q rig/host.h "$c" || names="$names $name" ;;
 		esac
 	done
 fi

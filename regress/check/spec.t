@@ -110,10 +110,12 @@ for f in APKBUILD PKGBUILD; do
 done
 
 # The build is without optimization, which is quicker. package.t builds with a
-# distribution's flags.
+# distribution's flags. Fedora's gcc 15 warns of a string that leaves no room for its NUL,
+# which older releases report only among the differences from C++.
+FLAGS="-O0 -Wc++-compat"
 build_rpm() {
 	mkdir -p "$OUT/rpm/SOURCES" && cp "$tarball" "$OUT/rpm/SOURCES/" &&
-	    env -u MAKEFLAGS -u MFLAGS -u CI -u O rpmbuild -bb --nodeps --noclean --quiet \
+	    env -u MAKEFLAGS -u MFLAGS -u CI -u O LC_ALL=C rpmbuild -bb --nodeps --noclean \
 		--define "_topdir $OUT/rpm" \
 		--define "_unitdir /usr/lib/systemd/system" \
 		--define "_sysusersdir /usr/lib/sysusers.d" \
@@ -122,12 +124,17 @@ build_rpm() {
 		--define "systemd_post() %{nil}" \
 		--define "systemd_preun() %{nil}" \
 		--define "systemd_postun_with_restart() %{nil}" \
-		--define "build_cflags -O0" --define "build_ldflags %{nil}" \
+		--define "build_cflags $FLAGS" --define "build_ldflags %{nil}" \
 		"$spec/wesher.spec" >"$OUT/rpm.log" 2>&1 && return
 	tail -n 20 "$OUT/rpm.log"
 	return 1
 }
 check "rpmbuild builds it" build_rpm
+check "the log has such warnings" grep -qF -- "[-Wc++-compat]" "$OUT/rpm.log"
+check "every string has room for its NUL" not grep initializer-string "$OUT/rpm.log"
+echo 'const char full[4] = "full";' >"$OUT/full.c"
+check "a string without room would be noticed" \
+    eval 'LC_ALL=C gcc $FLAGS -fsyntax-only "$OUT/full.c" 2>&1 | grep initializer-string'
 mkdir "$OUT/rpm.root"
 cat "$OUT"/rpm/RPMS/*/wesher-"$version"-*.rpm | rpm2archive - | tar -xzp -C "$OUT/rpm.root"
 check_contents rpm "$OUT/rpm.root" usr/libexec usr/lib/systemd/system/wesher.service

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#pragma GCC diagnostic ignored "-Wmissing-prototypes"
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
 void
 __explicit_bzero_chk(void *p, size_t len, size_t room)
 {
@@ -65,6 +68,25 @@ __fprintf_chk(FILE *f, int flag, const char *fmt, ...)
 	n = vfprintf(f, fmt, ap);
 	va_end(ap);
 	return n;
+}
+
+/* glibc 2.38 gave these new names. */
+long long
+__isoc23_strtoll(const char *s, char **end, int base)
+{
+	return strtoll(s, end, base);
+}
+
+long
+__isoc23_strtol(const char *s, char **end, int base)
+{
+	return strtol(s, end, base);
+}
+
+intmax_t
+__isoc23_strtoimax(const char *s, char **end, int base)
+{
+	return strtoll(s, end, base);
 }
 
 void

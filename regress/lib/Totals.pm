@@ -12,7 +12,8 @@ use parent 'TAP::Formatter::File';
 sub prepare {
 	my ($self, @tests) = @_;
 	$self->SUPER::prepare(@tests);
-	@$self{qw(started all)} = (0, scalar @tests);
+	my (undef, undef, $user, $system) = times; # of the builds
+	@$self{qw(started all cpu)} = (0, scalar @tests, $user + $system);
 }
 
 sub open_test {
@@ -68,7 +69,7 @@ sub result {
 sub time_report {
 	my ($self, $formatter, $parser) = @_;
 	my (undef, undef, $user, $system) = @{$parser->end_times};
-	my $cpu = $user + $system - ($formatter->{cpu} // 0);
+	my $cpu = $user + $system - $formatter->{cpu};
 
 	$formatter->{cpu} = $user + $system;
 	return sprintf(" %5.1f s, %5.1f s of CPU",
