@@ -4,7 +4,7 @@ PATH=$PATH:/usr/sbin:/sbin
 : "${O:=build}"
 MAKE=${MAKE:-make}
 N=0 FAILED=0
-OUT=$(mktemp -d)
+OUT=$(mktemp -d) || exit
 trap 'rm -rf "$OUT"' EXIT
 trap 'exit 1' HUP INT TERM
 

@@ -5,7 +5,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 place=${1:-check}
 export O="${O:-build}"
-tmp=$(mktemp -d)
+tmp=$(mktemp -d) || exit
 trap 'rm -rf "$tmp"' EXIT
 trap 'exit 1' HUP INT TERM
 n=0 status=0

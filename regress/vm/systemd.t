@@ -20,7 +20,7 @@ missing() {
 	exit 0
 }
 
-tmp=$(mktemp -d)
+tmp=$(mktemp -d) || exit
 trap 'rm -rf "$tmp"' EXIT
 trap 'exit 1' HUP INT TERM
 

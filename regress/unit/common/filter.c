@@ -216,6 +216,8 @@ static void
 test_filter_without_processes(void **state)
 {
 	(void)state;
+	if (geteuid() != 0)
+		skip();
 	assert_int_equal(inside(no_processes, try_allowed), INSIDE_OK);
 	assert_int_equal(
 	    inside(no_processes, try_outside_list), INSIDE_SIGNAL(SIGSYS));

@@ -103,8 +103,8 @@ test_render_taken(void **state)
 	(void)state;
 	/* node4 is defined as an alias; node5 is only mentioned in a
 	 * comment. */
-	render("192.168.1.1  other NODE4\t#node5\n10-7-0-5 nothing\n", e, 6,
-	    "192.168.1.1  other NODE4\t#node5\n10-7-0-5 nothing\n"
+	render("192.168.1.1  other NODE4\t# node5\n10-7-0-5 nothing\n", e, 6,
+	    "192.168.1.1  other NODE4\t# node5\n10-7-0-5 nothing\n"
 	    "10.7.0.1\tNode3" M("wgoverlay") "10.7.0.3\tnode5" M(
 		"wgoverlay") "10.7.0.4\tnode" M("wgoverlay") "10.7.0.5\t10-7-0-"
 							     "5" M("wgoverla"

@@ -49,7 +49,7 @@
 
 /* All processes of a test share this. */
 static struct stand_in {
-	pid_t pid;
+	pid_t pid, test;
 	unsigned starts, leaves;
 	struct conf conf; /* of the last start that succeeded */
 	uint8_t key[CLUSTER_KEY_LEN];
@@ -159,7 +159,6 @@ run_stand_in(const struct conf *c, const struct exec_params *p, int ready)
 	char line[64];
 	int fd;
 
-	(void)alarm(600); /* in case the test crashes */
 	(void)pidfile_lock(RUN_DIR, c->interface, ready + 10);
 	p->on_locked(c);
 	if (c->metrics[0] != '\0')
@@ -182,7 +181,10 @@ run_stand_in(const struct conf *c, const struct exec_params *p, int ready)
 	close(STDERR_FILENO);
 	if (write(ready, "", 1) != 1)
 		_exit(1);
-	while (poll(&listener, 1, -1) == 1) {
+	/* The test may be killed before its teardown. */
+	while (kill(stand_in->test, 0) == 0) {
+		if (poll(&listener, 1, 1000) != 1)
+			continue;
 		fd = accept(listener.fd, NULL, NULL);
 		if (read(fd, line, sizeof(line)) > 0)
 			answer_status(fd);
@@ -351,6 +353,10 @@ begin_host(void)
 	for (i = 0; i < sizeof(private_dirs) / sizeof(private_dirs[0]); i++)
 		assert_int_equal(
 		    mount("none", private_dirs[i], "tmpfs", 0, "mode=755"), 0);
+	if (chown("/dev", 64990, 64990) ==
+	    -1) /* a user namespace of one user */
+		skip();
+	stand_in->test = getpid();
 	(void)umask(022);
 	write_file("/dev/null", "");
 	write_file("/etc/passwd", "_wesher:x:64990:64990::/:/bin/false\n");
