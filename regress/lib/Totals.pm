@@ -65,20 +65,20 @@ sub result {
 	return $self->SUPER::result($result);
 }
 
-# prove would add the CPU time of all tests that ended while this one ran.
 sub time_report {
 	my ($self, $formatter, $parser) = @_;
-	my (undef, undef, $user, $system) = @{$parser->end_times};
-	my $cpu = $user + $system - $formatter->{cpu};
-
-	$formatter->{cpu} = $user + $system;
 	return sprintf(" %5.1f s, %5.1f s of CPU",
-	    $parser->end_time - $parser->start_time, $cpu);
+	    $parser->end_time - $parser->start_time, $self->{cpu});
 }
 
-# What a test remarks is of interest when it failed.
+# What a test remarks is of interest when it failed. prove's own figure of CPU
+# time would include all tests that ended while this one ran.
 sub close_test {
 	my ($self) = @_;
+	my (undef, undef, $user, $system) = @{$self->parser->end_times};
+
+	$self->{cpu} = $user + $system - $self->formatter->{cpu};
+	$self->formatter->{cpu} = $user + $system;
 	delete $self->{results} unless $self->parser->has_problems;
 	return $self->SUPER::close_test;
 }
