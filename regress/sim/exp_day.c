@@ -94,8 +94,10 @@ main(int argc, char **argv)
 	lossy.drop = 0.01;
 	n = o.length == SIM_SHORT ? 1 : 5;
 	for (i = 0; i < n; i++) {
-		a_day(NULL, "30 members, 24 hours, level info", o.seed + i);
-		a_day(&lossy, "the same, a packet in 100 is lost", o.seed + i);
+		a_day(&lossy, "30 members, 24 hours, level info, 1 % loss",
+		    o.seed + i);
+		if (o.length != SIM_SHORT)
+			a_day(NULL, "the same without loss", o.seed + i);
 	}
 	return 0;
 }

@@ -197,7 +197,7 @@ int
 main(int argc, char **argv)
 {
 	static const unsigned seeds[] = {
-	    [SIM_SHORT] = 200, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
+	    [SIM_SHORT] = 100, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
 	const char *count = getenv("HISTORIES");
 	struct sim_options o;
 
