@@ -4,5 +4,5 @@
 cd "$(dirname "$0")/../.." || exit 1
 scenarios=$(regress/lib/scenarios vm-check) || exit 1
 # shellcheck disable=SC2086
-exec regress/vm/run -t $((${LIMIT:-600} * 4)) -m 1536 -j 4 \
+exec regress/vm/run -t $((${LIMIT:-600} * 2)) -m 1536 -j 4 \
     build/unit/priv/wg_kernel build/unit/priv/sandbox $scenarios

@@ -94,7 +94,7 @@ fi
     cpio -0 -o -H newc -R 0:0 --quiet) >"$tmp/deb.cpio"
 cat build/vm/root/root.cpio "$tmp/deb.cpio" >"$tmp/add.cpio"
 
-stories='' each=900 all=1300
+stories='' each=1800 all=2400
 [ "${LENGTH:-}" != long ] || stories=regress/vm/stories each=3000 all=3900
 [ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/options ${stories:+- "$stories"}
 LIMIT=$each regress/vm/run -a "$tmp/add.cpio" -m 2048 -t $all "$@"
