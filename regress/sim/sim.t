@@ -36,7 +36,7 @@ test_simulator() {
 	one=$(digest 11)
 	[ -n "$one" ] && [ "$one" = "$(digest 11)" ]
 	say $? "-s repeats a run"
-	[ "$one" != "$(digest 12)" ]
+	digest 12 | grep -qvxF "$one"
 	say $? "another seed is another run"
 }
 
