@@ -83,6 +83,24 @@ __isoc23_strtol(const char *s, char **end, int base)
 	return strtol(s, end, base);
 }
 
+unsigned long
+__isoc23_strtoul(const char *s, char **end, int base)
+{
+	return strtoul(s, end, base);
+}
+
+int
+__isoc23_sscanf(const char *s, const char *fmt, ...)
+{
+	va_list ap;
+	int n;
+
+	va_start(ap, fmt);
+	n = vsscanf(s, fmt, ap);
+	va_end(ap);
+	return n;
+}
+
 intmax_t
 __isoc23_strtoimax(const char *s, char **end, int base)
 {
