@@ -213,11 +213,13 @@ static const struct parting brief[] = {
     {"1 + 29, three hours", 30, 0, {1, 29}, 3 * 3600 * SEC, false},
     {"20 + 20 + 20, 6 Go members, an hour", 60, 6, {20, 20, 20}, 3600 * SEC,
 	false},
-    {"30 + 30 by the name of --join, a day", 60, 0, {30, 30}, 24 * 3600 * SEC,
+    {"5 + 5 by the name of --join, a day", 10, 0, {5, 5}, 24 * 3600 * SEC,
 	true},
 };
 
 static const struct parting large[] = {
+    {"30 + 30 by the name of --join, a day", 60, 0, {30, 30}, 24 * 3600 * SEC,
+	true},
     {"500 + 500, an hour", 1000, 0, {500, 500}, 3600 * SEC, false},
 };
 
