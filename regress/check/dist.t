@@ -15,10 +15,9 @@ check "the same bytes" cmp "$OUT/a/wesher-$version.tar.gz" \
     "$OUT/b/wesher-$version.tar.gz"
 
 # package.t and spec.t build the whole tarball. All programs have the same rules, so
-# outside of check-long the smallest stands for them.
-ALL="wesher wesher-priv wesher-policy wesher-gossip wesher-hosts"
+# outside of check-long one small program stands for them.
 programs=wesher-priv
-[ "${LENGTH:-}" != long ] || programs=$ALL
+[ "${LENGTH:-}" != long ] || programs="wesher wesher-priv wesher-policy wesher-gossip wesher-hosts"
 build() { # FOLDER
 	# shellcheck disable=SC2046,SC2086
 	mkdir -p "$OUT/$1" &&

@@ -340,6 +340,7 @@ refused(const char *words, const char *line)
 	assert_string_equal(text_of(CONF), conf);
 }
 
+/* A private /dev keeps rollbacks out of this machine's syslog. */
 static const char *const private_dirs[] = {"/etc", "/run", "/var/lib", "/dev"};
 
 static inline void
@@ -353,8 +354,8 @@ begin_host(void)
 	for (i = 0; i < sizeof(private_dirs) / sizeof(private_dirs[0]); i++)
 		assert_int_equal(
 		    mount("none", private_dirs[i], "tmpfs", 0, "mode=755"), 0);
-	if (chown("/dev", 64990, 64990) ==
-	    -1) /* a user namespace of one user */
+	/* This fails in a user namespace that maps only root. */
+	if (chown("/dev", 64990, 64990) == -1)
 		skip();
 	stand_in->test = getpid();
 	(void)umask(022);

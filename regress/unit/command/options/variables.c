@@ -21,6 +21,9 @@ test_what_systemd_drops(void **state)
 	for (i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
 		write_file(SERVICE_ENV_FILE, lines[i][0]);
 		answers(0, lines[i][1], "INVOCATION_ID=7 wesher -n");
+		if (strstr(lines[i][0], "WESHER_MTU") != NULL)
+			assert_non_null(
+			    strstr(said, "does not read WESHER_MTU; "));
 	}
 	assert_int_equal(
 	    system("echo WESHER_MTU=1380 | iconv -t UTF-16 >" SERVICE_ENV_FILE),
