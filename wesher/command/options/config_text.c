@@ -199,34 +199,86 @@ format_setting(enum opt_id id, const char *value)
 	return NULL;
 }
 
-/* Put `setting` in place of the first line of id, and drop its other lines. */
+static bool
+is_line_of(const struct line *l, enum opt_id id)
+{
+	return l->value != NULL && opt_find(l->name, l->name_len) == id;
+}
+
+static unsigned
+count_lines(const char *text, enum opt_id id)
+{
+	unsigned n = 0;
+	struct line l;
+
+	for (; split_line(text, &l); text = l.next)
+		n += is_line_of(&l, id);
+	return n;
+}
+
+/* Remove the leading items of *rest that the line has, and return them. So each comment
+ * of a list stays beside its items, and their order is the new one. */
+static const char *
+take_items(const struct line *l, const char **rest)
+{
+	const char *line = pool_copy(l->value, l->value_len);
+	const char *first = *rest + strspn(*rest, ","), *end = first, *item;
+	const char *ahead = first;
+	size_t len;
+
+	while ((item = value_next_item(&ahead, &len)) != NULL &&
+	       list_without(pool_copy(item, len), line)[0] == '\0')
+		end = item + len;
+	*rest = end + strspn(end, ",");
+	return pool_copy(first, (size_t)(end - first));
+}
+
+/* Without a value, only the comment of the line remains. */
 static void
-write_edited(FILE *out, const char *text, enum opt_id id, const char *setting)
+write_line(FILE *out, const struct line *l, enum opt_id id, const char *value)
+{
+	const char *comment = l->comment + strspn(l->comment, BLANK_CHARS);
+	const int indent = (int)(l->name - l->start);
+
+	if (value[0] != '\0')
+		fprintf(out, "%.*s%s%s%.*s", indent, l->start,
+		    format_setting(id, value), *l->comment == '#' ? " " : "",
+		    (int)(l->next - l->comment), l->comment);
+	else if (*comment == '#')
+		fprintf(out, "%.*s%.*s", indent, l->start,
+		    (int)(l->next - comment), comment);
+}
+
+/* Spread the value over the lines of id. What none of them takes gets a new line. */
+static void
+write_edited(FILE *out, const char *text, enum opt_id id, const char *rest)
 {
 	const char *newline = strstr(text, "\r\n") != NULL ? "\r\n" : "\n";
+	const bool is_spread = (opts[id].flags & F_REPEAT) &&
+			       count_lines(text, id) > 1;
 	bool lacks_break = false;
 	struct line l;
 
 	for (; split_line(text, &l); text = l.next) {
 		lacks_break = l.next == l.end;
-		if (l.value == NULL || opt_find(l.name, l.name_len) != id)
+		if (!is_line_of(&l, id))
 			fprintf(out, "%.*s", (int)(l.next - l.start), l.start);
-		else if (setting != NULL) {
-			fprintf(out, "%.*s%s%s%.*s", (int)(l.name - l.start),
-			    l.start, setting, *l.comment == '#' ? " " : "",
-			    (int)(l.next - l.comment), l.comment);
-			setting = NULL;
+		else if (is_spread)
+			write_line(out, &l, id, take_items(&l, &rest));
+		else {
+			write_line(out, &l, id, rest);
+			rest = "";
 		}
 	}
-	if (setting != NULL)
-		fprintf(out, "%s%s%s", lacks_break ? newline : "", setting,
-		    newline);
+	if (rest[0] != '\0')
+		fprintf(out, "%s%s%s", lacks_break ? newline : "",
+		    format_setting(id, rest), newline);
 }
 
 const char *
 config_edit(struct config_file *f, enum opt_id id, const char *value)
 {
-	const char *error = config_parse(f), *text = decode(f), *setting = NULL;
+	const char *error = config_parse(f), *text = decode(f);
 	char *edited;
 	size_t len;
 	FILE *out;
@@ -234,7 +286,7 @@ config_edit(struct config_file *f, enum opt_id id, const char *value)
 	if (text == NULL ||
 	    (error == NULL && value_eq(f->settings.value[id], value)))
 		return error;
-	if (value[0] != '\0' && (setting = format_setting(id, value)) == NULL)
+	if (value[0] != '\0' && format_setting(id, value) == NULL)
 		return pool_printf(
 		    "--%s: cannot be saved; remove its line breaks or quotes",
 		    opts[id].name);
@@ -243,7 +295,7 @@ config_edit(struct config_file *f, enum opt_id id, const char *value)
 	if (f->len >= strlen(UTF8_BOM) &&
 	    memcmp(f->bytes, UTF8_BOM, strlen(UTF8_BOM)) == 0)
 		fputs(UTF8_BOM, out);
-	write_edited(out, text, id, setting);
+	write_edited(out, text, id, value);
 	if (fclose(out) == EOF)
 		fatalx("out of memory");
 	f->bytes = pool_copy(edited, len);

@@ -60,7 +60,7 @@ expect_switch(enum opt_id id, const char *rest, const char *value)
 	assert_string_equal(f.settings.value[id], "true");
 	f = file_of(pool_printf("%s%s", opts[id].name, rest));
 	assert_null(config_edit(&f, id, ""));
-	assert_int_equal(f.len, 0);
+	assert_null(strstr(f.bytes, opts[id].name));
 }
 
 static void
@@ -156,7 +156,7 @@ test_edits_keep_the_rest(void **state)
 		"\357\273\277gateway\r\nmtu 1300\r\n"},
 	    {"  mtu 13oo  # DSL\ngateway", O_MTU, "1300",
 		"  mtu 1300  # DSL\ngateway"},
-	    {"join a\ngateway\njoin b\n", O_JOIN, "c", "join c\ngateway\n"},
+	    {"join a\ngateway\njoin b\n", O_JOIN, "c", "gateway\njoin c\n"},
 	    {"join a\njoin b\n", O_JOIN, "a,b", "join a\njoin b\n"},
 	    {"join a\ngateway\njoin b", O_JOIN, "", "gateway\n"},
 	    {"", O_PSK_FILE, "/a #b", "psk-file \"/a #b\"\n"}};
