@@ -9,11 +9,11 @@
 
 #include "common/netlink/netlink.h"
 
+/* The protocol does not tell, since the routes of `wesher guard` have the kernel's. */
 bool
 rtnl_is_our_unreachable(const struct rtmsg *rtm, struct nlattr *const *tb)
 {
 	return rtm->rtm_type == RTN_UNREACHABLE &&
-	       rtm->rtm_protocol == RTNL_PROTOCOL &&
 	       nl_u32(tb[RTA_PRIORITY]) == rtnl_mesh_id;
 }
 
@@ -86,10 +86,9 @@ list_family(struct route_list *l, uint8_t family)
 
 	rtm->rtm_family = l->family = family;
 	mnl_attr_put_u32(nlh, RTA_TABLE, l->table);
-	if (l->ifindex == 0) {
-		rtm->rtm_protocol = RTNL_PROTOCOL;
+	if (l->ifindex == 0)
 		rtm->rtm_type = RTN_UNREACHABLE;
-	} else
+	else
 		mnl_attr_put_u32(nlh, RTA_OIF, l->ifindex);
 	l->base = l->n;
 	r = nl_dump(&rtnl_req, nlh, list_cb, list_restart, l);

@@ -35,7 +35,7 @@ put_route(size_t off, uint32_t table, unsigned ifindex,
 	mnl_attr_put_u32(nlh, RTA_TABLE, table);
 	mnl_attr_put(nlh, RTA_DST, c->dst.len, c->dst.b);
 	if (c->unreachable) {
-		rtm->rtm_protocol = RTNL_PROTOCOL;
+		rtm->rtm_protocol = c->del ? RTPROT_UNSPEC : RTNL_PROTOCOL;
 		rtm->rtm_type = RTN_UNREACHABLE;
 		mnl_attr_put_u32(nlh, RTA_PRIORITY, rtnl_mesh_id);
 		return off + MNL_ALIGN(nlh->nlmsg_len);

@@ -5,7 +5,8 @@
  *
  * Rules of other programs and of other meshes are never changed. A rule of this
  * mesh has wesher's protocol number, and the mesh's number as its firewall
- * mark. The mask of that mark is 0, so it matches every packet.
+ * mark. The mask of that mark is 0, so it matches every packet. The rules of
+ * `wesher guard` have the kernel's protocol number instead.
  */
 #include <sys/socket.h>
 
@@ -67,6 +68,8 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	r.table = nl_u32(tb[FRA_TABLE]);
 	r.local = nl_get(tb[FRA_IIFNAME], iif, 3) && memcmp(iif, "lo", 3) == 0;
 	(void)nl_get(tb[FRA_PROTOCOL], &protocol, 1);
+	if (protocol == RTPROT_KERNEL && mark == rtnl_mesh_id)
+		protocol = RTNL_PROTOCOL;
 	(void)nl_addr(tb[FRA_SRC], &r.from.ip);
 	r.from.bits = h->src_len;
 	/* This host's addresses must be looked up first, so rules before the
@@ -122,7 +125,8 @@ rule_request(uint16_t type, uint8_t family, uint32_t priority, uint32_t mark,
 
 	h->family = family;
 	mnl_attr_put_u32(nlh, FRA_PRIORITY, priority);
-	mnl_attr_put_u8(nlh, FRA_PROTOCOL, RTNL_PROTOCOL);
+	if (type == RTM_NEWRULE || mark == 0)
+		mnl_attr_put_u8(nlh, FRA_PROTOCOL, RTNL_PROTOCOL);
 	mnl_attr_put_u32(nlh, FRA_FWMARK, mark);
 	mnl_attr_put_u32(nlh, FRA_FWMASK, mask);
 	return nlh;
