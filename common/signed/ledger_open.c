@@ -72,9 +72,11 @@ int
 ledger_open(struct ledger *l, int dir, const char *file, bool writable)
 {
 	const int how = writable ? O_RDWR | O_CREAT : O_RDONLY;
-	const int fd = openat(dir, file, how | O_NOFOLLOW | O_CLOEXEC, 0600);
-	int err;
+	int err, fd = openat(dir, file, how | O_NOFOLLOW | O_CLOEXEC, 0600);
 
+	/* Each start waits for the current records, so a disk that loses them does no harm. */
+	if (fd == -1 && errno == EROFS)
+		fd = openat(dir, file, FILE_O_READ);
 	if (fd == -1)
 		return -errno;
 	if ((err = ledger_load(l, fd)) == 0)

@@ -24,12 +24,15 @@ owned_dir(const char *path, mode_t mode)
 	if (mkdir(path, mode) == -1 && errno != EEXIST)
 		fatal("%s", path);
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd == -1 && errno == ENOTDIR)
+		fatalx("%s: " OWNED_NO_DIRECTORY, path);
 	if (fd == -1 || fstat(fd, &st) == -1)
 		fatal("%s", path);
 	if (st.st_uid != geteuid() || (st.st_mode & (S_IWGRP | S_IWOTH)))
 		fatalx("%s: must belong to root and be writable by no other",
 		    path);
-	if ((st.st_mode & 07777) != mode && fchmod(fd, mode) == -1)
+	if ((st.st_mode & 07777) != mode && fchmod(fd, mode) == -1 &&
+	    errno != EROFS)
 		fatal("%s", path);
 	return fd;
 }

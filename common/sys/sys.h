@@ -148,6 +148,8 @@ bool netns_is_other(const char *rundir, const char *interface);
 /* Open a directory, creating it if necessary, and set its mode. fatal()s if
  * another user owns it or can write to it. */
 int owned_dir(const char *path, mode_t mode);
+#define OWNED_NO_DIRECTORY \
+	"expected a directory; in the place of a link, use mount --bind"
 
 /*
  * Check that only root can create or replace a file at this absolute path.

@@ -69,10 +69,24 @@ answers() { # STATUS PATTERN NAME ARGUMENT...
 }
 
 # Leaves the invitation in $DIR/NEW.invitation, and the command's pid in /run/inviter.
-invites() { # NAME NEW
+invites() { # NAME NEW [OPTION]
 	: >"$DIR/$2.invitation"
-	on_exec "$1" sh -c 'echo $$ >/run/inviter; exec "$@"' sh "$WESHER" invite "$2" \
+	on_exec "$1" sh -c 'echo $$ >/run/inviter; exec "$@"' sh "$WESHER" invite "$2" ${3:+"$3"} \
 	    --passphrase-file "$DIR/pass" >"$DIR/$2.invitation" 2>>"$DIR/invite.log" &
 	PIDS="$PIDS $!"
 	wait_until 30 test -s "$DIR/$2.invitation"
+}
+
+# The daemon dies with all that it has in the kernel, and /run is empty.
+power_cut() { # NAME
+	on "$1" kill -KILL "$(daemon_of "$1")"
+	wait_until 20 fails daemon_of "$1"
+	on "$1" sh -c "ip link del $IF; nft flush ruleset"'
+	    for family in -4 -6; do
+		ip $family route flush table all proto 119
+		ip $family route flush table all type unreachable
+		ip $family rule flush proto 119
+	    done' 2>/dev/null
+	wait_until 20 test ! -e "$DIR/$1/run/wireguard/$IF.sock"
+	rm -rf "$DIR/$1/run/wesher"
 }

@@ -174,6 +174,10 @@ show_key(const uint8_t key[CLUSTER_KEY_LEN])
 static void
 generate_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
 {
+	if (conf->key_file[0] != '\0')
+		fatalx("%s is gone, and no cluster key is saved: restore that "
+		       "file; `wesher key` prints the key on a member",
+		    conf->key_file);
 	if (conf->njoin > 0 && !join_names_self)
 		fatalx("--join without a cluster key: give the key of the mesh "
 		       "with --cluster-key (`wesher key` prints it on a "
@@ -245,6 +249,22 @@ start_state_choose_mesh(
 	return true;
 }
 
+/* With admission the state also had the signing key, so a cluster key would not help. */
+static _Noreturn void
+refuse_state(const struct conf *conf, const char *path, const char *why)
+{
+	if (conf->admins.n > 0)
+		fatalx(
+		    "%s: %s: restore it from a backup, or run `wesher invite "
+		    "--replace %s` on a member, and start with that "
+		    "--invitation-file",
+		    path, why, conf->hostname);
+	fatalx("%s: %s: repair the file, give the key of the mesh with "
+	       "--cluster-key-file and a member with --join, or remove it to "
+	       "begin a new mesh",
+	    path, why);
+}
+
 void
 start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
     struct state *st)
@@ -260,9 +280,7 @@ start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
 	    conf, conf->nkeys > 0 ? keys[0] : NULL, st);
 	if (conf->nkeys == 0 && !st->has_key && !waits_for_key &&
 	    err != STATE_NONE)
-		fatalx("%s: %s: repair the file, give the key of the mesh with "
-		       "--cluster-key-file, or remove it to begin a new mesh",
-		    path, why);
+		refuse_state(conf, path, why);
 	if (err == STATE_BAD || err == STATE_IO)
 		log_warnx("%s: %s: starting without it", path, why);
 	if (conf->nkeys == 0 && (st->has_key || waits_for_key))

@@ -49,7 +49,9 @@ hup_prepare(const struct handover *h)
 
 	start = h;
 	for (i = 0; i < HANDOVER_WATCHED_MAX; i++)
-		stat_watched(i, &at_start[i]);
+		if (fstat(handover_fd(h, HANDOVER_FD_WATCHED + i),
+			&at_start[i]) == -1)
+			stat_watched(i, &at_start[i]);
 }
 
 void

@@ -78,15 +78,14 @@ take_over(void)
 	    handover_fd(&given, HANDOVER_FD_RESOLV_FILE));
 }
 
-/* Routes and rules of an earlier run are replaced without a gap. Returns whether that
- * run has left routes for accepted prefixes, which a failed start must not remove. */
-static bool
+/* Routes and rules of an earlier run are replaced without a gap. */
+static void
 start_routes_and_table(struct priv *p, bool created)
 {
 	const struct policy *pol = p->env.pol;
 	const bool filters = policy_filters(&p->env);
 	const bool has_table = filters || p->table.has_forwarding_chains;
-	int n, err = hello->nftables_error;
+	int err = hello->nftables_error;
 	const bool filtered = nftables_counter(NFT_BLOCKED, &p->table.blocked);
 
 	if (pol->ranges.n > 0 || filters || policy_is_dual_stack(&p->env)) {
@@ -103,12 +102,11 @@ start_routes_and_table(struct priv *p, bool created)
 		fatalx("cannot load the nftables table: %s; the options need "
 		       "the kernel's modules that wesher(8) lists in NFTABLES",
 		    strerror(-err));
-	if ((n = subnets_set(p)) < 0)
+	if (subnets_set(p) < 0)
 		exit(1);
-	return n > 0;
 }
 
-/* Set up interface and peers. Returns true if no previous run's were found. */
+/* Set up interface and peers. Returns true if it has made the interface. */
 static bool
 start_priv(struct priv *p, const struct policy *pol)
 {
@@ -130,13 +128,16 @@ start_priv(struct priv *p, const struct policy *pol)
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	p->net_at = 1;
 	loop_clock(p);
+	p->feed_interval = given.watchdog / US_PER_MS / 2;
+	if (p->feed_interval != 0)
+		p->feed_at = p->env.now + p->feed_interval;
 	if ((err = rtnl_open(pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
 	rtnl_event_ignore(hello->netlink_port);
 	if (setup_link(pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
 		fatalx("%s: %s", pol->interface, why);
 	created |= given.made_link;
-	created &= !start_routes_and_table(p, created);
+	start_routes_and_table(p, created);
 	if ((err = repair_adopt(p)) != 0)
 		fatalx("%s: %s", pol->interface, strerror(-err));
 	return created;
@@ -191,7 +192,9 @@ run(struct priv *p, const struct policy *pol)
 	enter_sandbox(p);
 	serving = true;
 	status = loop_run(&l);
-	if (status != 0 && created && p->state == PS_START) {
+	/* A failed start must not remove what kept packets off the network before it. */
+	if (status != 0 && created && !given.has_leftovers &&
+	    p->state == PS_START) {
 		(void)rtnl_link_delete(pol->interface);
 		routing_clear();
 	}

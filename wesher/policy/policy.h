@@ -490,6 +490,8 @@ struct priv {
 	int64_t heard_at, sent, dumped_at;
 	/* When the next repair, network scan and hosts update are due; or 0. */
 	int64_t repair_at, net_at, hosts_at;
+	/* The supervisor's watchdog is fed at this interval, unless that is 0. */
+	int64_t feed_interval, feed_at;
 	int64_t foreign_repair_at; /* last repair after an outside change */
 	int64_t repair_wait; /* retry backoff while repairs fail; or 0 */
 	bool hosts_check_only; /* no peer changed since the last hosts update */

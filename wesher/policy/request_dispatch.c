@@ -307,7 +307,7 @@ do_expel(struct priv *p, struct request *q)
 	    !admission_valid(&by, &x->by, &identity_none, x->name, x->namelen))
 		return -EACCES;
 	err = expelled_add(&p->env.expelled, x->name, x->namelen, x->by.time);
-	if (err == 0 || err == -ENOSPC)
+	if (err != -EEXIST)
 		drop_expelled(p, x->name, x->by.time, UINT64_MAX);
 	return err;
 }

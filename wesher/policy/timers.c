@@ -128,6 +128,10 @@ timers_run(struct priv *p)
 		    PRIV_SILENCE_MAX);
 		return -1;
 	}
+	if (is_due(p, p->feed_at)) {
+		notify_alive(0, 0, 0);
+		p->feed_at = p->env.now + p->feed_interval;
+	}
 	if (is_due(p, p->net_at) && !p->adopting)
 		timers_read_net(p);
 	if (is_due(p, p->repair_at))

@@ -9,9 +9,11 @@
  * The stand-in joins a mesh of vps, an exit node, and desk. These settings make it fail:
  *
  *	--metrics		the start fails
- *	--bind-iface		no member answers
+ *	--bind-iface lo		no member answers
  *	--wireguard-port 51999	no tunnel works
  *	--require-psk		no member has the preshared key
+ *
+ * If the script HOOK exists, the next start runs it once.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -44,6 +46,8 @@
 #define ADMIN_KEY "KRCznlYye0KGVa4klG+hc1A9KKCi+HI5ofr4V9Fx1ik="
 #define JOIN	  " --cluster-key " KEY " --join vps"
 #define CONF	  DEF_ADMIN_DIR "/wgoverlay.conf"
+#define HOOK	  "/run/hook"
+#define PROGRAM	  "/run/program" /* stands for each program of the daemon */
 #define SAVED	  PRIV_DIR "/wgoverlay"
 #define STATE	  STATE_DIR "/wgoverlay"
 
@@ -111,9 +115,10 @@ save_state(void)
 	stand_in->has_members |= strcmp(join_state(), "joined") == 0;
 	sodium_bin2base64(
 	    key, sizeof(key), stand_in->key, CLUSTER_KEY_LEN, BASE64);
-	(void)mkdir(STATE_DIR, 0755);
-	(void)mkdir(STATE, 0755);
-	write_file(STATE "/" STATE_FILE,
+	close(dirs_state(
+	    STATE_DIR, &stand_in->conf, &(struct runas){64990, 64990}));
+	write_file(
+	    pool_printf(STATE_DIR "/%s/" STATE_FILE, stand_in->conf.interface),
 	    pool_printf("{\"ClusterKey\": \"%s\", \"Nodes\": [%s]}", key,
 		stand_in->has_members
 		    ? "{\"Name\": \"vps\", \"Addr\": \"192.0.2.1\"}"
@@ -161,6 +166,8 @@ run_stand_in(const struct conf *c, const struct exec_params *p, int ready)
 
 	(void)pidfile_lock(RUN_DIR, c->interface, ready + 10);
 	p->on_locked(c);
+	if (exists(HOOK) && system("sh " HOOK "; rm " HOOK) != 0)
+		_exit(1);
 	if (c->metrics[0] != '\0')
 		fatalx("--metrics: the port is in use");
 	stand_in->conf = *c;
@@ -234,6 +241,7 @@ int
 __wrap_find_programs(
     const char *explicit, struct programs *out, char *err, size_t errlen)
 {
+	*out = (struct programs){PROGRAM, PROGRAM, PROGRAM};
 	return 0;
 }
 
@@ -340,6 +348,20 @@ refused(const char *words, const char *line)
 	assert_string_equal(text_of(CONF), conf);
 }
 
+static inline void
+write_script(const char *path, const char *text)
+{
+	write_file(path, pool_printf("#!/bin/sh\n%s\n", text));
+	assert_int_equal(chmod(path, 0755), 0);
+}
+
+static inline void
+shell(const char *command)
+{
+	assert_int_equal(
+	    system(pool_printf("PATH=$PATH:/usr/sbin:/sbin; %s", command)), 0);
+}
+
 /* A private /dev keeps rollbacks out of this machine's syslog. */
 static const char *const private_dirs[] = {"/etc", "/run", "/var/lib", "/dev"};
 
@@ -362,6 +384,8 @@ begin_host(void)
 	write_file("/dev/null", "");
 	write_file("/etc/passwd", "_wesher:x:64990:64990::/:/bin/false\n");
 	write_file("/etc/hosts", "");
+	write_script(PROGRAM, "exit 1");
+	shell("ip link set lo up");
 	assert_int_equal(mkdir(DEF_ADMIN_DIR, 0755), 0);
 	assert_int_equal(sethostname("laptop", 6), 0);
 }

@@ -234,6 +234,8 @@ const struct command *command_topic(const char *name);
 int agent_main(struct conf *c, const struct options *o);
 int up_main(struct conf *c, const struct options *o);
 int down_main(struct conf *c, const struct options *o);
+int guard_main(struct conf *c, const struct options *o);
+int wait_main(struct conf *c, const struct options *o);
 int set_main(struct conf *c, const struct options *o);
 int reload_main(struct conf *c, const struct options *o);
 int config_main(struct conf *c, const struct options *o);

@@ -16,14 +16,15 @@ agent_main(struct conf *c, const struct options *o)
 	if (c->foreground || c->debug)
 		background_unblock_log();
 	log_level_set((enum log_level)c->log_level);
-	/* The terminals of a desktop run in units, too. */
-	if (service_is_unit(environ) && !isatty(STDERR_FILENO))
+	if (service_is_unit(environ))
 		variables_warn_dropped(c->interface, environ);
 	else if (!c->foreground)
 		variables_warn_unused(c->interface, &o->sources);
 	if (o->only_check) {
 		if (start_check(c, o, true) == -1)
 			return 1;
+		if (geteuid() == 0 && pidfile_is_held(c->interface))
+			preflight(c, o);
 		options_log_warnings(o);
 		fputs("configuration OK\n", stderr);
 		return 0;

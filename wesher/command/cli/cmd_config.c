@@ -131,16 +131,6 @@ print_table(const struct row rows[NOPTS])
 	     "lists.");
 }
 
-/* Without a daemon or a unit, the next start is one from this shell. */
-static void
-add_own_variables(struct settings *variables)
-{
-	char **entry;
-
-	for (entry = environ; *entry != NULL; entry++)
-		(void)variable_assign(variables, pool_printf("%s", *entry));
-}
-
 int
 config_main(struct conf *c, const struct options *o)
 {
@@ -157,8 +147,9 @@ config_main(struct conf *c, const struct options *o)
 		error = config_parse(&s.file);
 	if (error != NULL && d.has_record)
 		s.file = d.record.sources.file;
+	/* Without a daemon or a unit, the next start is one from this shell. */
 	if (!d.is_running && d.owner == OWNER_COMMAND)
-		add_own_variables(&s.variables);
+		variables_of_process(&s.variables);
 	for (id = 0; id < NOPTS; id++)
 		if (opt_is_setting(id))
 			rows[id] = make_row(&d, &s, id);

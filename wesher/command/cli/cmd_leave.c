@@ -5,7 +5,6 @@
  */
 #include <net/if.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -30,25 +29,6 @@ stop_daemon(const char *interface)
 	return 0;
 }
 
-/* The daemon cannot remove its /etc/hosts entries if wesher-hosts has died or hangs. */
-static bool
-has_hosts_entries(const char *interface)
-{
-	char name[NAME_MAX + 1], mark[sizeof(HOSTS_MARK) + IFNAMSIZ], *text;
-	const int dir = owned_hosts_dir(ETC_DIR, name);
-	const int n = snprintf(
-	    mark, sizeof(mark), HOSTS_MARK "%s\n", interface);
-	struct stat st;
-	size_t len;
-	bool found;
-
-	text = file_read(dir, name, HOSTS_FILE_MAX, &len, &st);
-	found = text != NULL && memmem(text, len, mark, (size_t)n) != NULL;
-	free(text);
-	close(dir);
-	return found;
-}
-
 static int
 remove_leftovers(const struct conf *c, const struct options *o)
 {
@@ -66,7 +46,7 @@ had_members_at_its_end(const char *interface)
 {
 	struct start_record r;
 
-	return has_hosts_entries(interface) ||
+	return hosts_each_entry(interface, NULL) ||
 	       (start_record_load(&r, interface) &&
 		   value_eq(
 		       sources_value(&r.sources, O_NO_ETC_HOSTS), "true") &&
@@ -138,7 +118,8 @@ leave_main(struct conf *c, const struct options *o)
 		warn_of_unsaved(&record.sources);
 	if (stop_daemon(c->interface) != 0)
 		return 1;
-	return !c->no_etc_hosts && has_hosts_entries(c->interface)
+	/* The daemon cannot remove its entries if wesher-hosts has died or hangs. */
+	return !c->no_etc_hosts && hosts_each_entry(c->interface, NULL)
 		   ? remove_leftovers(c, o)
 		   : 0;
 }
@@ -189,6 +170,6 @@ down_main(struct conf *c, const struct options *o)
 		return 1;
 	if (!d->is_running)
 		(void)tell_members_after_stop(c);
-	c->no_etc_hosts = !has_hosts_entries(c->interface);
+	c->no_etc_hosts = !hosts_each_entry(c->interface, NULL);
 	return remove_leftovers(c, o);
 }

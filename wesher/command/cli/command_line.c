@@ -306,7 +306,7 @@ check_command(struct parser *p)
 static bool
 command_reads_variable(const struct command *cmd, enum opt_id id)
 {
-	if (cmd->run == set_main)
+	if (cmd->run == set_main || cmd->run == guard_main)
 		return id == O_INTERFACE;
 	/* These variables are the daemon's, and must not change what is signed. */
 	if (id == O_JOIN || id == O_ADMIN_KEY)
@@ -387,9 +387,12 @@ read_settings_for_start(struct parser *p, char *const *envp)
 	const char *error = config_read(
 	    &o->sources.file, p->c->interface, o->config_file);
 
-	if (error != NULL || (error = config_parse(&o->sources.file)) != NULL)
+	if (!o->only_check && trial_apply(p->c->interface, &o->sources))
+		o->is_trial = true;
+	else if (error != NULL ||
+		 (error = config_parse(&o->sources.file)) != NULL)
 		return fail(p, "%s", error);
-	if (!o->only_check && rollback_apply(p->c->interface, &o->sources))
+	else if (!o->only_check && rollback_apply(p->c->interface, &o->sources))
 		options_warn(o, ROLLBACK_WARNING);
 	next_start_load(&o->next, p->c->interface);
 	return options_resolve(p->c, o, envp, p->err, p->errlen);

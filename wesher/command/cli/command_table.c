@@ -141,6 +141,18 @@ const struct command commands[] = {
 	    "interface, routes and /etc/hosts entries. If no daemon runs, "
 	    "remove what the last one left.",
 	.example = "wesher leave --interface wglab"},
+    {.name = "wait", .group = "Run", .run = wait_main, .root = true,
+	.options = OPTIONS(CLIENT_OPTIONS),
+	.summary = "wait until the mesh works",
+	.description = "Wait until a member answers through its tunnel, for at "
+	    "most 30 seconds. Without saved members, wait only for the daemon.",
+	.example = "wesher wait"},
+    {.name = "guard", .group = "Run", .run = guard_main, .root = true,
+	.options = OPTIONS(O_INTERFACE),
+	.summary = "block the mesh's traffic early in a boot",
+	.description = "Block the members and the accepted prefixes, and load "
+	    "the kill switch, until the daemon starts. wesher down undoes this.",
+	.example = "wesher guard"},
 
     {.name = "status", .group = "Inspect", .run = status_main,
 	.operand = {"NAME", true, operand_name, "a member's name",

@@ -25,6 +25,9 @@ dirs_state(const char *statedir, const struct conf *c, const struct runas *as)
 	struct stat st;
 	int fd, state = owned_dir(statedir, 0711);
 
+	if (fstatat(state, c->interface, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    !S_ISDIR(st.st_mode))
+		fatalx("%s/%s: " OWNED_NO_DIRECTORY, statedir, c->interface);
 	if ((mkdirat(state, c->interface, 0700) == -1 && errno != EEXIST) ||
 	    (fd = openat(state, c->interface,
 		 O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) == -1 ||

@@ -138,10 +138,12 @@ exec_priv(enum exec_priv what, const struct conf *c,
 	    .policy = found.policy,
 	    .gossip = found.gossip,
 	    .config_file = params->config_file,
+	    .staged_file = params->staged_file,
 	    .has_own_name = c->has_own_name,
 	    .on_locked = params->on_locked,
 	    .on_ready = params->on_ready,
 	    .notify = exec_priv_variable(envp, "NOTIFY_SOCKET"),
+	    .watchdog = exec_priv_variable(envp, "WATCHDOG_USEC"),
 	    .userspace = exec_priv_variable(
 		envp, "WG_QUICK_USERSPACE_IMPLEMENTATION")};
 

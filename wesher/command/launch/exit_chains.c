@@ -119,12 +119,12 @@ accept_bridged_frames(struct nft *n, const char *c)
 	accept_packet(n);
 }
 
-static void
+void
 kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 {
 	const struct route_options *r = &pol->ranges;
 	const struct ipnet overlay6 = overlay_ipv6_net(&pol->overlay);
-	const char *const c = "guard";
+	const char *const c = KILL_SWITCH_CHAIN;
 
 	nft_chain(n, c, NULL, 0, 0);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);

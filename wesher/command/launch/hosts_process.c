@@ -6,6 +6,7 @@
 
 #include <grp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -93,4 +94,31 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 	for (fd = HOSTS_FD_SOCKET; fd < HOSTS_FD_END; fd++)
 		if (fd != HOSTS_FD_TABLE)
 			close(fds[fd]);
+}
+
+bool
+hosts_each_entry(const char *interface, hosts_visit *visit)
+{
+	char name[NAME_MAX + 1], *text, *rest, *line;
+	const int dir = owned_hosts_dir(ETC_DIR, name);
+	const char *mark;
+	bool has_any = false;
+	struct ipaddr addr;
+	struct stat st;
+	size_t len;
+
+	if ((rest = text = file_read(dir, name, HOSTS_FILE_MAX, &len, &st)))
+		text[len] = '\0';
+	while ((line = strsep(&rest, "\r\n")) != NULL) {
+		if ((mark = strstr(line, HOSTS_MARK)) == NULL ||
+		    strcmp(mark + strlen(HOSTS_MARK), interface) != 0)
+			continue;
+		has_any = true;
+		if (visit != NULL &&
+		    ipaddr_parse(strsep(&line, " \t"), &addr) == 0)
+			visit(interface, &addr);
+	}
+	free(text);
+	close(dir);
+	return has_any;
 }

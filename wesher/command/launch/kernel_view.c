@@ -4,6 +4,7 @@
 #include "common/sys/sys.h"
 #include "wesher/command/launch/launch_int.h"
 
+#include <linux/fib_rules.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/rtnetlink.h>
 
@@ -68,17 +69,36 @@ note_leftover_route(struct netlink_data d, void *arg)
 		s->found |= LEFTOVER_ROUTES;
 }
 
+static void
+note_leftover_rule(struct netlink_data d, void *arg)
+{
+	struct route_search *s = arg;
+	struct fib_rule_hdr h;
+	uint32_t mark;
+
+	if (!netlink_take(&d, &h, sizeof(h)))
+		return;
+	netlink_get(d, FRA_FWMARK, &mark, sizeof(mark));
+	if (mark == s->mesh)
+		s->found |= LEFTOVER_ROUTES;
+}
+
+/* Without a chain, this asks only for the table. */
 static bool
-has_table(const char *interface)
+table_has(const char *interface, const char *chain)
 {
 	const struct nfgenmsg m = {.nfgen_family = NFPROTO_INET};
+	const uint16_t type = chain != NULL ? NFT_MSG_GETCHAIN
+					    : NFT_MSG_GETTABLE;
 	char name[sizeof(NFT_TABLE_PREFIX) + IFNAMSIZ] = NFT_TABLE_PREFIX;
 	struct netlink_request r;
 
 	strlcat(name, interface, sizeof(name));
-	netlink_begin(
-	    &r, NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETTABLE, 0, &m, sizeof(m));
+	netlink_begin(&r, NFNL_SUBSYS_NFTABLES << 8 | type, 0, &m, sizeof(m));
+	/* NFTA_CHAIN_TABLE has the same number. */
 	netlink_put(&r, NFTA_TABLE_NAME, name, strlen(name) + 1);
+	if (chain != NULL)
+		netlink_put(&r, NFTA_CHAIN_NAME, chain, strlen(chain) + 1);
 	return netlink_send(NETLINK_NETFILTER, &r, NULL, NULL) == 0;
 }
 
@@ -86,13 +106,19 @@ unsigned
 kernel_leftovers(const char *interface)
 {
 	const struct rtmsg ours = {.rtm_protocol = RTNL_PROTOCOL};
+	const struct fib_rule_hdr any = {0};
 	struct route_search s = {.mesh = mesh_number(interface)};
 	struct netlink_request r;
 
 	netlink_begin(&r, RTM_GETROUTE, NLM_F_DUMP, &ours, sizeof(ours));
 	(void)netlink_send(NETLINK_ROUTE, &r, note_leftover_route, &s);
-	if (has_table(interface))
+	netlink_begin(&r, RTM_GETRULE, NLM_F_DUMP, &any, sizeof(any));
+	(void)netlink_send(NETLINK_ROUTE, &r, note_leftover_rule, &s);
+	if (table_has(interface, NULL))
 		s.found |= LEFTOVER_TABLE;
+	if ((s.found & LEFTOVER_TABLE) &&
+	    table_has(interface, KILL_SWITCH_CHAIN))
+		s.found |= LEFTOVER_KILL_SWITCH;
 	if (if_nametoindex(interface) != 0)
 		s.found |= LEFTOVER_INTERFACE;
 	return s.found;

@@ -6,7 +6,9 @@
  */
 #include <sys/stat.h>
 
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -162,8 +164,19 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	pass_pidfd(h, HANDOVER_FD_GOSSIP, h->child);
 }
 
+/* The commit of a trial is no change for the daemon that was tried. */
+static int
+open_watched(const char *path, const struct launch *l)
+{
+	int fd = -1;
+
+	if (l->staged_file != NULL && strcmp(path, l->config_file) == 0)
+		fd = open(l->staged_file, O_PATH | O_CLOEXEC);
+	return fd != -1 ? fd : open(path, O_PATH | O_CLOEXEC);
+}
+
 static void
-open_files(struct handover *h)
+open_files(struct handover *h, const struct launch *l)
 {
 	const char *interface = h->pol.interface;
 	unsigned i;
@@ -184,7 +197,7 @@ open_files(struct handover *h)
 	    open(ETC_DIR "/resolv.conf", RESOLV_OPEN_FLAGS));
 	for (i = 0; i < HANDOVER_WATCHED_MAX; i++)
 		pass_fd(h, HANDOVER_FD_WATCHED + i,
-		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
+		    open_watched(h->watched[i].path, l));
 }
 
 static void
@@ -208,6 +221,23 @@ begin_handover(struct handover *h, const struct conf *c)
 	if (chdir("/") == -1)
 		fatal("/");
 	launch_policy(c, &h->pol);
+}
+
+void
+launch_rehearse(const struct conf *c, const struct runas *as)
+{
+	const int wireguard = listen_any(c->wireguard_port, SOCK_DGRAM);
+
+	if (wireguard == -1 && errno == EADDRINUSE)
+		fatalx("--wireguard-port %u is in use: choose another",
+		    c->wireguard_port);
+	close(wireguard);
+	close(listen_cluster(c, SOCK_DGRAM));
+	close(listen_metrics(c, c->hostname));
+	close(dirs_state(STATE_DIR, c, as));
+	(void)privileges_user(as->uid);
+	if (!c->init)
+		(void)priv_files_has_key(PRIV_DIR, c->interface);
 }
 
 void
@@ -251,9 +281,12 @@ launch_prepare(const struct conf *c, const struct launch *from)
 	background_unblock_log();
 	pass_fd(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
 	pass_fd(&h, HANDOVER_FD_SIGNALS, background_signals());
+	if (l.watchdog != NULL)
+		h.watchdog = strtonum(l.watchdog, 0, INT64_MAX, NULL);
+	h.has_leftovers = kernel_leftovers(c->interface) & ~LEFTOVER_INTERFACE;
 	start_gossip(&h, c, &l);
 	as = privileges_user(h.user);
-	open_files(&h);
+	open_files(&h, &l);
 	start_hosts(&h, l.priv);
 	/* Check before a userspace WireGuard is started: only wesher-priv would
 	 * remove its interface again. */

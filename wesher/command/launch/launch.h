@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "common/boundary/boundary.h"
+#include "common/sandbox/sandbox.h"
 #include "common/signed/signed.h"
 #include "common/values/values.h"
 
@@ -41,6 +42,7 @@ struct exec_params {
 	const char *priv; /* the path that --priv gives */
 	const struct launch_access *access;
 	const char *config_file; /* an absolute path */
+	const char *staged_file; /* It is about to replace config_file. */
 	/* Runs as root in the daemon's process, once that has taken the lock. */
 	void (*on_locked)(const struct conf *c);
 	void (*on_ready)(const struct conf *c);
@@ -64,6 +66,19 @@ const char *exec_priv_variable(char *const *envp, const char *name);
 void exit_off_block(const char *interface);
 void exit_off_unblock(const char *interface);
 
+/* guard.c */
+
+/* Block what the daemon will send into its tunnels. Returns 0, or -1 after logging each
+ * part that is missing. */
+int guard_load(const struct conf *c);
+
+/* hosts_process.c */
+
+/* Call visit(), unless it is NULL, for each /etc/hosts entry of that mesh. Returns whether
+ * there are any. */
+typedef void hosts_visit(const char *interface, const struct ipaddr *addr);
+bool hosts_each_entry(const char *interface, hosts_visit *visit);
+
 /* kernel_view.c */
 
 struct kernel_route {
@@ -84,6 +99,12 @@ struct kernel_route kernel_route_to(const struct ipaddr *to, uint32_t uid);
 /* Returns these bits for what the kernel has of that mesh. */
 unsigned kernel_leftovers(const char *interface);
 
+/* launch.c */
+
+/* Open root's files, the directories and the ports of c, and close them again. Port 0 is any
+ * free one. Errors end the process with a message. */
+void launch_rehearse(const struct conf *c, const struct runas *as);
+
 /* pidfile.c */
 
 enum pidfile_state {
@@ -100,12 +121,16 @@ pidfile_find(const char *rundir, const char *interface, int *pidfd);
 /* Does a daemon, of any release, run for that interface? */
 bool pidfile_is_held(const char *interface);
 
+/* Leave an empty pid file, by which the scripts of a package find the mesh. Returns false
+ * if there is one already, of an earlier call or a daemon. fatal()s. */
+bool pidfile_reserve(const char *interface);
+
 /*
  * Make this process the daemon of an interface: create rundir, lock the lock file as
  * descriptor lock_fd, and write the pid file. Returns a descriptor of the pid file. Both
  * must stay open. fatal()s if a daemon runs, and on errors.
  *
- * The process must not call the two functions above afterwards: closing any descriptor of
+ * The process must not call pidfile_find() or pidfile_is_held() afterwards: closing any descriptor of
  * the lock file releases the lock.
  */
 int pidfile_lock(const char *rundir, const char *interface, int lock_fd);

@@ -50,6 +50,9 @@ int background_notify(const char *path);
 void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the part of those chains that --exit-node needs. */
 void exit_chains(struct nft *n, const struct policy *pol, uid_t user);
+#define KILL_SWITCH_CHAIN "guard"
+/* Write only the kill switch. It needs the chains "refuse" and NFT_OWN_CHAIN. */
+void kill_switch(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the part that redirects DNS queries. */
 void dns_chains(struct nft *n, const struct policy *pol, uid_t user);
 /* Append the kill switch's rules about DNS to its chain. */
@@ -187,11 +190,12 @@ struct launch {
 	const char *priv, *policy, *gossip; /* the paths of the programs */
 	int conf_fd; /* becomes PRIV_FD_CONF of that process */
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
+	const char *watchdog; /* WATCHDOG_USEC, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
 	struct launch_access access;
 	bool has_own_name; /* --hostname was given */
 	/* The remaining fields are those of struct exec_params. */
-	const char *config_file;
+	const char *config_file, *staged_file;
 	ready_hook *on_locked, *on_ready;
 };
 
@@ -256,6 +260,8 @@ void netlink_end_nest(struct netlink_request *r, struct nlattr *nest);
 typedef void netlink_visit(struct netlink_data answer, void *arg);
 int netlink_send(
     int bus, const struct netlink_request *r, netlink_visit *visit, void *arg);
+int netlink_send_bytes(
+    int bus, const void *bytes, size_t len, netlink_visit *visit, void *arg);
 
 /* exit_flows.c */
 
@@ -313,6 +319,8 @@ hosts_process_start(const struct policy *pol, const char *priv, int fds[2]);
  */
 int listen_unix(const char *path, const char *group);
 
+/* A socket on that port of all addresses, or -1 (errno). */
+int listen_any(uint16_t port, int type);
 /* The UDP socket of the TCP fallback, on a free port of every loopback address.
  * Returns -1 after a warning; the daemon then runs without the fallback. */
 int listen_fallback(const struct conf *c, uint16_t *port);
@@ -331,6 +339,8 @@ int listen_metrics(const struct conf *c, const char *name);
 
 /* priv_files.c */
 
+/* Is there a WireGuard key? A damaged one ends the process. */
+bool priv_files_has_key(const char *dir, const char *interface);
 /* Open the WireGuard key file. A key is generated first if there is none, or if
  * fresh is set. */
 int priv_files_key(const char *dir, const char *interface, bool fresh);

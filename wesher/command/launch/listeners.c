@@ -153,7 +153,7 @@ runs_dns_forwarder(const struct route_options *r)
 	return !r->uses_exit_node;
 }
 
-static int
+int
 listen_any(uint16_t port, int type)
 {
 	struct ipport at = {.port = port};

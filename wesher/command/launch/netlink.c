@@ -79,8 +79,8 @@ read_answers(int fd, netlink_visit *visit, void *arg)
 
 /* The kernel answers within send(2) and recv(2), so nothing has to wait. */
 int
-netlink_send(
-    int bus, const struct netlink_request *r, netlink_visit *visit, void *arg)
+netlink_send_bytes(
+    int bus, const void *bytes, size_t len, netlink_visit *visit, void *arg)
 {
 	const int fd = socket(
 	    AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, bus);
@@ -91,9 +91,15 @@ netlink_send(
 	/* With this option the kernel filters a dump of routes itself. */
 	(void)setsockopt(
 	    fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &(int){1}, sizeof(int));
-	err = send(fd, r, r->head.nlmsg_len, 0) == -1
-		  ? -errno
-		  : read_answers(fd, visit, arg);
+	err = send(fd, bytes, len, 0) == -1 ? -errno
+					    : read_answers(fd, visit, arg);
 	close(fd);
 	return err;
+}
+
+int
+netlink_send(
+    int bus, const struct netlink_request *r, netlink_visit *visit, void *arg)
+{
+	return netlink_send_bytes(bus, r, r->head.nlmsg_len, visit, arg);
 }

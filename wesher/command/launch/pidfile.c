@@ -143,6 +143,19 @@ pidfile_is_held(const char *interface)
 	return find_daemon(RUN_DIR, interface) != NO_DAEMON;
 }
 
+bool
+pidfile_reserve(const char *interface)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	close(owned_dir(RUN_DIR, 0755));
+	fd = open(pid_path(path, RUN_DIR, interface, ""), FILE_O_NEW, 0644);
+	if (fd == -1 && errno != EEXIST)
+		fatal("%s", path);
+	return fd != -1 && close(fd) == 0;
+}
+
 static _Noreturn void
 refuse_start(const char *rundir, const char *interface, pid_t daemon)
 {

@@ -62,9 +62,12 @@ open_file(const char *path, const char *interface, const char *suffix)
 {
 	char name[NAME_SIZE];
 	const int dir = open_dir(path, interface, suffix, name);
-	const int fd = openat(
+	int fd = openat(
 	    dir, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
+	/* On a read-only disk the daemon works with what is saved, as on a full one. */
+	if (fd == -1 && errno == EROFS)
+		fd = openat(dir, name, FILE_O_READ);
 	if (fd == -1)
 		fatal("%s/%s", path, name);
 	close(dir);
@@ -87,8 +90,8 @@ priv_files_new_key(const char *path, const char *interface)
 	close(dir);
 }
 
-int
-priv_files_key(const char *path, const char *interface, bool fresh)
+bool
+priv_files_has_key(const char *path, const char *interface)
 {
 	char name[NAME_SIZE];
 	const int dir = open_dir(path, interface, KEY_SUFFIX, name);
@@ -97,14 +100,20 @@ priv_files_key(const char *path, const char *interface, bool fresh)
 
 	sodium_memzero(key, sizeof(key));
 	close(dir);
-	if (err == -ENOENT || fresh)
-		priv_files_new_key(path, interface);
-	else if (err == -EINVAL || err == -ELOOP)
+	if (err == -EINVAL || err == -ELOOP)
 		fatalx("WireGuard key %s is damaged or accessible to others: "
 		       "make a new one with `wesher key --new-wireguard`",
 		    name);
-	else if (err != 0)
+	if (err != 0 && err != -ENOENT)
 		fatalx("WireGuard key %s: %s", name, strerror(-err));
+	return err == 0;
+}
+
+int
+priv_files_key(const char *path, const char *interface, bool fresh)
+{
+	if (fresh || !priv_files_has_key(path, interface))
+		priv_files_new_key(path, interface);
 	return open_file(path, interface, KEY_SUFFIX);
 }
 
@@ -124,6 +133,10 @@ priv_files_ledger(const char *path, const char *interface)
 
 	if (err != 0)
 		fatalx("%s/%s: %s", path, name, strerror(-err));
+	if ((fcntl(ledger.fd, F_GETFL) & O_ACCMODE) == O_RDONLY)
+		log_warnx("%s is read-only, so new expulsions and access rules "
+			  "last only until the next start",
+		    path);
 	close(dir);
 	return ledger.fd;
 }

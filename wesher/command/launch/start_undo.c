@@ -11,6 +11,7 @@
 #include <sys/file.h>
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -256,7 +257,8 @@ start_undo_begin(const char *interface)
 	if (d.live != -1 && !pidfile_is_held(interface)) {
 		undo.is_active = make_backup(&d) &&
 				 atexit(restore_at_exit) == 0;
-		if (!undo.is_active) {
+		/* On a read-only disk the start changes nothing. */
+		if (!undo.is_active && errno != EROFS) {
 			log_warn("a failure of this start cannot be "
 				 "undone: " PRIV_DIR "/%s",
 			    undo.name);

@@ -18,10 +18,12 @@
 #define PING_TIMEOUT	   1000 /* ms */
 #define PINGED_MEMBERS_MAX 64
 /* These are in seconds. A member that is starting can look like a permanent problem. */
-#define STUCK_WAIT  8
-#define TUNNEL_WAIT 10
-#define OFFER_WAIT  3
-#define NAME_WAIT   90
+#define STUCK_WAIT	   8
+#define TUNNEL_WAIT	   10
+#define OFFER_WAIT	   3
+#define NAME_WAIT	   90
+#define MESH_WAIT	   30
+#define OTHER_TUNNELS_WAIT 5
 
 struct query {
 	struct change *change;
@@ -282,6 +284,42 @@ health_await_join(struct change *ch)
 			  "through its tunnel; run `wesher check`");
 	next_start_forget_invitation(ch->daemon.interface);
 	return CHANGE_DONE;
+}
+
+static unsigned
+lacks_tunnels(const struct query *q, const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+	size_t i;
+
+	(void)q;
+	for (i = 0; i < json_array_size(members); i++)
+		if (member_lacks_tunnel(json_array_get(members, i)))
+			return 1;
+	return 0;
+}
+
+int
+health_await_mesh(struct change *ch, bool has_members)
+{
+	const unsigned wanted = has_members ? HEALTH_PINGS : HEALTH_ANSWERS;
+	const struct query others = {.change = ch, .read = lacks_tunnels};
+	int64_t end = clock_now() + MESH_WAIT * US_PER_S;
+
+	while (!(health_get(ch) & (wanted | HEALTH_ALONE))) {
+		if (clock_now() >= end) {
+			log_errorx("the mesh does not work after %d s; see "
+				   "`wesher status`",
+			    MESH_WAIT);
+			return -1;
+		}
+		(void)poll(NULL, 0, POLL_INTERVAL);
+	}
+	/* The first member that answers need not be the one with the share. */
+	end = clock_now() + OTHER_TUNNELS_WAIT * US_PER_S;
+	while (ask(others) != 0 && clock_now() < end)
+		(void)poll(NULL, 0, POLL_INTERVAL);
+	return 0;
 }
 
 static unsigned

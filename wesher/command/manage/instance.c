@@ -4,7 +4,6 @@
  */
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/time.h>
 
 #include <errno.h>
 #include <poll.h>
@@ -76,29 +75,20 @@ instance_next_sources(
 	    &s->file, d->interface, s->flags.value[O_CONFIG_FILE]);
 }
 
-/* The start has written the pid file after it has read all others. */
-static bool
-has_changed_since_start(const char *interface, const char *file)
-{
-	struct stat st, pidfile;
-
-	return stat(file, &st) == 0 &&
-	       stat(pool_printf(RUN_DIR "/%s.pid", interface), &pidfile) == 0 &&
-	       timespeccmp(&st.st_ctim, &pidfile.st_mtim, >);
-}
-
 bool
 instance_is_pending(
     const struct instance *d, const struct sources *s, enum opt_id id)
 {
-	const char *next = sources_value(s, id);
+	const char *next = sources_value(s, id), *hash;
 
 	if (!d->has_record || !opt_is_setting(id) ||
 	    (opt_gives_key(id) && next == NULL))
 		return false;
-	return !value_eq(sources_value(&d->record.sources, id), next) ||
-	       (opts[id].type == FIELD_PATH && next != NULL &&
-		   has_changed_since_start(d->interface, next));
+	if (!value_eq(sources_value(&d->record.sources, id), next))
+		return true;
+	/* A file that is gone is no reason to restart. */
+	hash = opts[id].type == FIELD_PATH ? text_file_hash(next) : NULL;
+	return hash != NULL && !value_eq(hash, d->record.hashes.value[id]);
 }
 
 static int

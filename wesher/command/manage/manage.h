@@ -71,6 +71,11 @@ start_check(struct conf *c, const struct options *o, bool allows_empty_rules);
 /* Become the daemon, with resolved options. Returns only on failure. */
 void start_daemon(struct conf *c, const struct options *o);
 
+/* preflight.c */
+
+/* Check that a start could take the place of the running daemon, or else exit with 1. */
+void preflight(const struct conf *next, const struct options *o);
+
 /* saved_state.c */
 
 #define SAVED_EXISTS	  0x01 /* also if it is damaged, or of Go wesher */
@@ -148,6 +153,9 @@ int restart_to_leave(const struct conf *c);
 unsigned health_get(struct change *ch);
 /* Wait until the host has joined, if it expects members. Otherwise print why not. */
 enum change_result health_await_join(struct change *ch);
+/* Wait for a daemon that may not run yet, and with has_members for its tunnels. Returns 0
+ * or -1. */
+int health_await_mesh(struct change *ch, bool has_members);
 /* Print the problems that do not keep the host from joining. */
 void health_print_warnings(struct change *ch);
 /* Print only the problems ticket_name. */

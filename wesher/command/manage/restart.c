@@ -1,7 +1,9 @@
 /*
- * Applies a checked change, and rolls it back if the new daemon fails or loses the mesh.
- * The administrator may be logged in through that mesh, so this runs in a process that
- * needs neither the command nor its terminal, and a rollback is also sent to syslog.
+ * Applies a checked change as one transaction. The new settings are tried from RUN_DIR, and
+ * replace the configuration file only once they have worked, so a reboot in between starts
+ * with the earlier ones. The administrator may be logged in through the mesh, so this runs
+ * in a process that needs neither the command nor its terminal, and a rollback is also sent
+ * to syslog.
  */
 #include <net/if.h>
 
@@ -18,30 +20,64 @@
 #define ROLLBACK_WAIT	15 /* seconds */
 #define LEAVE_WAIT	10
 
+static bool
+edits_file(const struct change *ch)
+{
+	return !config_eq(&ch->options.sources.file, &ch->on_disk);
+}
+
+/* Has nobody else edited the file since the command has read it? */
+static bool
+is_file_untouched(const struct change *ch)
+{
+	struct config_file now;
+
+	return config_read(&now, ch->daemon.interface, NULL) == NULL &&
+	       config_eq(&now, &ch->on_disk);
+}
+
+/* Write all that needs space on a disk. */
 static int
-save(struct change *ch)
+prepare(struct change *ch)
+{
+	const char *interface = ch->daemon.interface;
+
+	next_start_load(&ch->earlier_next, interface);
+	if (edits_file(ch) && config_stage(&ch->options.sources.file) == -1)
+		return -1;
+	return ch->has_next ? next_start_store(&ch->options.next, interface)
+			    : 0;
+}
+
+/* Returns NULL, or why the settings are not saved. */
+static const char *
+commit(const struct change *ch)
 {
 	const struct config_file *f = &ch->options.sources.file;
-	const bool is_edited = !config_eq(f, &ch->on_disk);
 
-	if (is_edited && config_write(f, "") == -1)
-		return -1;
-	if (ch->has_next &&
-	    next_start_store(&ch->options.next, ch->daemon.interface) == -1) {
-		if (is_edited)
-			(void)config_write(&ch->on_disk, "");
-		return -1;
-	}
+	if (edits_file(ch) && !is_file_untouched(ch))
+		return pool_printf("%s was edited meanwhile", f->path);
+	if (edits_file(ch) && config_commit(f, "") == -1)
+		return "the file could not be replaced";
 	if (!ch->keeps_rollback)
 		rollback_clear(ch->daemon.interface);
-	return 0;
+	return NULL;
+}
+
+static void
+undo_prepare(const struct change *ch)
+{
+	if (edits_file(ch))
+		(void)unlink(config_staged_path(&ch->on_disk));
+	if (ch->has_next)
+		(void)next_start_store(&ch->earlier_next, ch->daemon.interface);
 }
 
 /* This does not execute wesher again, since AppArmor takes that for the gossip process. */
 static _Noreturn void
 become_daemon(struct change *ch, const struct sources *sources)
 {
-	struct options o = {.sources = *sources};
+	struct options o = {.sources = *sources, .is_trial = true};
 	struct conf c = {0};
 	char err[OPT_LINE];
 
@@ -114,33 +150,34 @@ earlier_sources(struct change *ch)
 	return s;
 }
 
-/* Returns a remark on what has become of the rejected file. */
+/* An edit by hand would fail every later change too, so the earlier file takes its place.
+ * Returns a remark on what is left on the disk. */
 static const char *
-restore_file(const struct instance *d, const struct sources *good,
-    const struct sources *rejected)
+set_aside(const struct change *ch, const struct sources *good)
 {
-	const struct config_file *f = &rejected->file;
-	const bool is_same = config_eq(f, &good->file);
-	const bool is_restored = is_same ||
-				 (config_why_read_only(f) == NULL &&
-				     config_write(f, REJECTED_SUFFIX) == 0 &&
-				     config_write(&good->file, "") == 0);
-	struct sources remaining = *rejected;
+	const struct config_file *tried = &ch->options.sources.file;
+	struct sources left = {
+	    .file = ch->on_disk, .variables = ch->options.sources.variables};
+	const bool is_kept = !config_eq(tried, &good->file) &&
+			     config_why_read_only(tried) == NULL &&
+			     config_write(tried, REJECTED_SUFFIX) == 0;
+	const char *remark = "";
 
-	if (is_restored)
-		remaining.file = good->file;
-	if (d->owner != OWNER_SYSTEMD)
-		remaining.variables = good->variables;
-	rollback_store(d->interface, good, &remaining);
-	if (!is_restored)
+	if (is_kept && tried->bytes != NULL)
+		remark = pool_printf(
+		    "; the new ones are in %s" REJECTED_SUFFIX, tried->path);
+	if (is_kept && !config_eq(&left.file, &good->file) &&
+	    is_file_untouched(ch) && config_write(&good->file, "") == 0)
+		left.file = good->file;
+	if (ch->daemon.owner != OWNER_SYSTEMD)
+		left.variables = good->variables;
+	rollback_store(ch->daemon.interface, good, &left);
+	if (!config_eq(&left.file, &good->file))
 		return pool_printf(
-		    "; correct %s before the next reboot", f->path);
-	if (!settings_eq(&good->variables, &remaining.variables))
+		    "; correct %s before the next reboot", tried->path);
+	if (!settings_eq(&left.variables, &good->variables))
 		return "; correct the unit's variables before the next reboot";
-	return is_same || f->bytes == NULL
-		   ? ""
-		   : pool_printf(
-			 "; the new ones are in %s" REJECTED_SUFFIX, f->path);
+	return remark;
 }
 
 static void
@@ -148,9 +185,11 @@ roll_back(struct change *ch, const char *reason, bool restarts, unsigned wanted)
 {
 	const struct instance *d = &ch->daemon;
 	const struct sources good = earlier_sources(ch);
-	const char *remark = restore_file(d, &good, &ch->options.sources);
+	const char *remark = set_aside(ch, &good);
 	const char *outcome = "so the earlier settings are back";
 
+	/* This keeps an edit that came in between out of the start. */
+	(void)trial_begin(d->interface, &good);
 	if (restarts && replace_daemon(ch, ch->owner, d->owner, &good) == -1)
 		outcome = "and the earlier settings fail too: remove the "
 			  "cause, and run `wesher up`";
@@ -163,14 +202,14 @@ roll_back(struct change *ch, const char *reason, bool restarts, unsigned wanted)
 	syslog(LOG_ERR, "%s, %s%s; event=rollback", reason, outcome, remark);
 }
 
-/* After a failed first start, the unit must not keep trying with the earlier file. */
+/* No daemon ran before, so none may run or keep trying afterwards. */
 static void
-abandon_start(struct change *ch)
+abandon_start(const struct change *ch, const char *reason)
 {
+	(void)instance_end(ch->daemon.interface, SIGINT);
 	if (ch->owner == OWNER_SYSTEMD)
 		(void)unit_control(&ch->daemon.unit, "stop");
-	if (!config_eq(&ch->options.sources.file, &ch->on_disk))
-		(void)config_write(&ch->on_disk, "");
+	log_errorx("%s, so the settings are not saved", reason);
 }
 
 /* Returns NULL, or why the change has failed. */
@@ -214,22 +253,38 @@ restart(void *arg)
 	const char *failure;
 	bool has_left = false;
 
-	next_start_load(&ch->earlier_next, d->interface);
-	if (save(ch) == -1)
+	if (prepare(ch) == -1 ||
+	    trial_begin(d->interface, &ch->options.sources) == -1) {
+		undo_prepare(ch);
 		return CHANGE_FAILED;
-	if ((failure = try_settings(ch, wanted, &has_left)) == NULL) {
+	}
+	if ((failure = try_settings(ch, wanted, &has_left)) == NULL &&
+	    (failure = commit(ch)) == NULL) {
+		trial_end(d->interface);
 		next_start_forget_once(d->interface);
 		return (int)finish(ch);
 	}
 	if (!d->is_running)
-		abandon_start(ch);
-	if (ch->has_next)
-		(void)next_start_store(&ch->earlier_next, d->interface);
+		abandon_start(ch, failure);
+	undo_prepare(ch);
 	if (d->is_running)
 		roll_back(ch, failure, !has_left, wanted);
-	else
-		log_errorx("%s, so the settings are not saved", failure);
+	trial_end(d->interface);
 	return CHANGE_FAILED;
+}
+
+/* Without a restart there is nothing to try. */
+static int
+save(struct change *ch)
+{
+	const char *failure = NULL;
+
+	if (prepare(ch) == 0 && (failure = commit(ch)) == NULL)
+		return 0;
+	if (failure != NULL)
+		log_errorx("%s, so the settings are not saved", failure);
+	undo_prepare(ch);
+	return -1;
 }
 
 static bool
@@ -257,6 +312,8 @@ change_apply(struct change *ch)
 	const bool restarts = needs_restart(ch);
 	int status;
 
+	if (restarts && d->is_running)
+		preflight(&ch->conf, &ch->options);
 	if (restarts && ch->owner != OWNER_OTHER) {
 		/* A start in the background prints its warnings itself. */
 		if (ch->owner == OWNER_SYSTEMD)

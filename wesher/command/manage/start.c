@@ -74,14 +74,14 @@ prepare_record(const struct conf *c, const struct options *o)
 	enum opt_id id;
 
 	record.is_foreground = c->foreground;
+	record.hashes = o->hashes;
 	*s = o->sources;
 	settings_make_absolute(&s->flags);
 	settings_make_absolute(&s->variables);
 	if (s->flags.value[O_CONFIG_FILE] != NULL)
 		s->file.path = s->flags.value[O_CONFIG_FILE];
 	for (id = 0; id < NOPTS; id++)
-		if (opt_is_fixed(id))
-			record.fixed.value[id] = opt_format(id, c);
+		record.fixed.value[id] = opt_format(id, c);
 }
 
 static void
@@ -144,10 +144,8 @@ start_daemon(struct conf *c, const struct options *o)
 	struct runas as;
 	char err[ERROR_SIZE];
 	struct launch_access access;
-	struct exec_params params = {.priv = o->priv,
-	    .access = &access,
-
-	    .on_locked = on_locked};
+	struct exec_params params = {
+	    .priv = o->priv, .access = &access, .on_locked = on_locked};
 
 	if (check_user_and_name(c, &as) == -1)
 		return;
@@ -166,6 +164,7 @@ start_daemon(struct conf *c, const struct options *o)
 	saved_rules_start(c, o, &access);
 	saved_invitation_update(c, o);
 	saved_ports_update(c);
+	saved_key_file_update(c, o);
 	/* Most starts discard nothing, and can commit at once. With --init the key is
 	 * replaced later. */
 	if (c->init || ends_admission(c) || start_undo_is_needed() ||
@@ -175,6 +174,8 @@ start_daemon(struct conf *c, const struct options *o)
 		start_undo_commit();
 	prepare_record(c, o);
 	params.config_file = record.sources.file.path;
+	if (o->is_trial)
+		params.staged_file = config_staged_path(&record.sources.file);
 	exec_priv(EXEC_START, c, &params, environ, err, sizeof(err));
 	log_errorx("%s", err);
 }

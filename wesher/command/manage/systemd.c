@@ -10,8 +10,6 @@
 #include "common/log.h"
 #include "wesher/command/manage/manage_int.h"
 
-#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
-
 /* Returns what follows the prefix, or NULL. */
 static char *
 after(char *line, const char *prefix)

@@ -41,10 +41,12 @@ read_bytes(struct config_file *f, int fd)
 		return "expected a regular file";
 	if (!is_protected(&st))
 		return "only root may be able to write it; try chown root and "
-		       "chmod go-w";
+		       "chmod go-w, or mount it with mode 0644";
+	/* Kubernetes mounts a ConfigMap read-only, in a directory of mode 0777. */
 	if (!f->is_chosen && stat(config_dir, &dir) == 0 && !is_protected(&dir))
 		return "only root may be able to write its directory; try "
-		       "chown root and chmod go-w there";
+		       "chown root and chmod go-w there, or on a read-only "
+		       "mount name the file with -f";
 	if (st.st_size > CONFIG_BYTES_MAX)
 		return "larger than 128 KiB; shorten it";
 	bytes = pool_alloc((size_t)st.st_size + 1);
@@ -96,6 +98,8 @@ config_why_read_only(const struct config_file *f)
 
 	if (f->is_chosen)
 		return "was named by -f";
+	if (access(config_dir, W_OK) == -1 && errno == EROFS)
+		return "is on a read-only file system";
 	if (lstat(f->path, &st) == -1)
 		return NULL;
 	if (S_ISLNK(st.st_mode))
@@ -103,35 +107,29 @@ config_why_read_only(const struct config_file *f)
 	return st.st_mode & S_IWUSR ? NULL : "has no write permission";
 }
 
-/* The new file gets the mode and the group of the present one. Returns 0 or -errno. */
-static int
-replace(int dir, const struct config_file *f, const char *path)
+const char *
+config_staged_path(const struct config_file *f)
 {
-	const char *tmp = pool_printf("%s.tmp~", f->path);
-	int err = file_new(dir, tmp, f->bytes, f->len);
-	struct stat st;
-
-	if (err != 0)
-		return err;
-	if (stat(f->path, &st) == -1)
-		st = (struct stat){.st_mode = 0644, .st_gid = (gid_t)-1};
-	if (chown(tmp, (uid_t)-1, st.st_gid) == 0 &&
-	    chmod(tmp, st.st_mode & 0755) == 0 && rename(tmp, path) == 0)
-		return file_sync_dir(dir);
-	err = -errno;
-	(void)unlink(tmp);
-	return err;
+	return pool_printf("%s.tmp~", f->path);
 }
 
-int
-config_write(const struct config_file *f, const char *suffix)
+static int
+report_write(const char *path, int err)
 {
-	const char *path = pool_printf("%s%s", f->path, suffix);
-	struct stat st;
-	int dir, err;
-
-	if (f->bytes == NULL && (unlink(path) == 0 || errno == ENOENT))
+	if (err == 0)
 		return 0;
+	log_errorx("cannot write %s: %s", path, strerror(-err));
+	return -1;
+}
+
+/* The new file gets the mode and the group of the present one. */
+int
+config_stage(const struct config_file *f)
+{
+	const char *staged = config_staged_path(f);
+	struct stat st;
+	int err;
+
 	if (mkdir(config_dir, 0755) == 0)
 		(void)chmod(config_dir, 0755); /* whatever the umask is */
 	if (stat(config_dir, &st) == 0 && !is_protected(&st)) {
@@ -140,11 +138,43 @@ config_write(const struct config_file *f, const char *suffix)
 		    config_dir);
 		return -1;
 	}
-	dir = open(config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	err = dir == -1 ? -errno : replace(dir, f, path);
-	if (dir != -1)
-		close(dir);
-	if (err != 0)
-		log_errorx("cannot write %s: %s", path, strerror(-err));
-	return err == 0 ? 0 : -1;
+	/* A file that is a mount point can be neither linked to nor replaced. */
+	if (link(f->path, staged) == -1 && errno == EXDEV)
+		return report_write(f->path, -EBUSY);
+	if (stat(f->path, &st) == -1)
+		st = (struct stat){.st_mode = 0644, .st_gid = (gid_t)-1};
+	err = file_new(AT_FDCWD, staged, f->bytes, f->len);
+	if (err == 0 && (chown(staged, (uid_t)-1, st.st_gid) == -1 ||
+			    chmod(staged, st.st_mode & 0755) == -1)) {
+		err = -errno;
+		(void)unlink(staged);
+	}
+	return report_write(f->path, err);
+}
+
+int
+config_commit(const struct config_file *f, const char *suffix)
+{
+	const char *path = pool_printf("%s%s", f->path, suffix);
+	const int dir = open(config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int err;
+
+	if (dir == -1)
+		return report_write(path, -errno);
+	if (rename(config_staged_path(f), path) == -1)
+		err = -errno;
+	else
+		err = file_sync_dir(dir);
+	close(dir);
+	return report_write(path, err);
+}
+
+int
+config_write(const struct config_file *f, const char *suffix)
+{
+	if (f->bytes == NULL &&
+	    (unlink(pool_printf("%s%s", f->path, suffix)) == 0 ||
+		errno == ENOENT))
+		return 0;
+	return config_stage(f) == -1 ? -1 : config_commit(f, suffix);
 }

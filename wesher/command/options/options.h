@@ -167,6 +167,8 @@ struct options {
 	const char *priv; /* path of wesher-priv */
 	const char *config_file; /* -f */
 	bool only_check; /* -n: nothing may be written. */
+	bool is_trial; /* The sources are not on the disk yet. */
+	struct settings hashes; /* of the files that the settings name */
 	bool new_mesh;
 	struct next_start next;
 	bool uses_next; /* No flag or variable overrides `next`. */
@@ -356,9 +358,14 @@ config_read(struct config_file *f, const char *interface, const char *chosen);
 bool config_eq(const struct config_file *a, const struct config_file *b);
 /* Why the commands must not write the file, such as "is a link". */
 const char *config_why_read_only(const struct config_file *f);
-/* Write the bytes atomically to the path with this suffix; without bytes, remove that
- * file. Returns 0, or -1 after logging the error. */
+/* These three return 0, or -1 after logging the error. */
+/* Write the bytes to config_staged_path(), which no start reads. */
+int config_stage(const struct config_file *f);
+/* Rename the staged file to the path with this suffix. That needs no space. */
+int config_commit(const struct config_file *f, const char *suffix);
+/* Take both steps. Without bytes, remove the file with that suffix. */
 int config_write(const struct config_file *f, const char *suffix);
+const char *config_staged_path(const struct config_file *f);
 
 /* variables.c */
 
@@ -368,6 +375,8 @@ int config_write(const struct config_file *f, const char *suffix);
 char *variable_trim(char *s);
 /* Apply NAME=VALUE, which is modified. Returns the daemon's option, or NOPTS. */
 enum opt_id variable_assign(struct settings *s, char *assignment);
+/* Apply the environment of this process. */
+void variables_of_process(struct settings *variables);
 /* Apply an environment file, if it exists. origin gets the path for each option there. */
 void
 variables_read(const char *path, struct settings *s, const char *origin[NOPTS]);
@@ -398,7 +407,8 @@ struct start_record {
 	pid_t pid;
 	bool is_foreground;
 	struct sources sources; /* with absolute paths */
-	struct settings fixed; /* opt_format() of each fixed option */
+	struct settings fixed; /* what opt_format() returns for each option */
+	struct settings hashes; /* as in struct options */
 };
 
 /* A failure is logged as a warning. */
@@ -407,6 +417,13 @@ void start_record_store(const struct start_record *r, const char *interface);
 bool start_record_load(struct start_record *r, const char *interface);
 /* Get the name with which the daemon was started. Without a record, guess it. */
 void start_record_host_name(const char *interface, char name[NAME_MAX_LEN + 1]);
+
+/* Make starts use this file and these variables, until trial_end() or the end of this
+ * process. Returns 0, or -1 after logging the error. */
+int trial_begin(const char *interface, const struct sources *s);
+void trial_end(const char *interface);
+/* Returns whether a trial is under way, and has replaced the contents of s. */
+bool trial_apply(const char *interface, struct sources *s);
 
 /* Make starts use the good file and variables in place of the rejected ones, until
  * rollback_clear() or a reboot. This serves files that wesher does not write. */
@@ -484,6 +501,11 @@ bool saved_admins_exist(const char *interface);
  * unreadable. */
 const struct ledger *saved_ledger(const char *interface);
 
+/* saved_key_file.c */
+
+/* Before a start, note the path of --cluster-key-file. */
+void saved_key_file_update(const struct conf *c, const struct options *o);
+
 /* saved_names.c */
 
 /* Before a start and after saved_admins_update(), note this host's name. Returns true if the
@@ -537,6 +559,8 @@ struct service_place {
 	bool under_init; /* Process 1 is a container's minimal init. */
 };
 void service_place(struct service_place *at);
+/* Remove systemd's variables if they are meant for a process further up. */
+void service_forget_other(void);
 /* Must the daemon stay in the foreground? It must if a supervisor waits for it, or if a
  * container stops when it exits. */
 bool
@@ -566,6 +590,8 @@ int text_file_read(const char *file, char *buf, size_t max,
     bool (*is_incomplete)(const char *text));
 /* Describe such an errno for an error message. */
 const char *text_file_error(int error);
+/* Returns a hash of a regular file's contents, or NULL. path may be NULL. */
+const char *text_file_hash(const char *path);
 /* Remove comment lines, and the line breaks and quote marks that a mail adds. Returns the
  * text after head, or NULL if head is missing. */
 char *pasted_text_after(char *text, const char *head);

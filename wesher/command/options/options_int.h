@@ -34,6 +34,11 @@ void root_file_store(const char *interface, const char *suffix,
 /* Returns what ledger_open() returns. After an error the ledger is empty. */
 int root_ledger_open(struct ledger *l, const char *interface, bool writable);
 
+/* saved_key_file.c */
+
+/* Is o->key_file gone after an earlier start has read it? Then this queues a warning. */
+bool saved_key_file_replaces(struct conf *c, struct options *o);
+
 /* saved_signers.c */
 
 /* What root's files say about the keys whose signatures count. */

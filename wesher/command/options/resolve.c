@@ -231,6 +231,9 @@ apply_sources(struct resolution *p)
 
 	for (id = O_CLUSTER_KEY; id < NOPTS; id++) {
 		p->o->given[id] = (value = sources_value(s, id)) != NULL;
+		/* The hash is taken first, so that no later edit goes unnoticed. */
+		if (opts[id].type == FIELD_PATH && opt_is_setting(id))
+			p->o->hashes.value[id] = text_file_hash(value);
 		if (value != NULL && id != O_CLUSTER_KEY && id != O_INTERFACE &&
 		    apply(p, id, value) == -1)
 			return -1;
@@ -276,7 +279,7 @@ options_resolve(struct conf *c, struct options *o, char *const *envp, char *err,
 	if (apply_sources(&p) == 0 && apply_next_start(&p) == 0 &&
 	    invitation_apply(c, o, envp, err, errlen) == 0 &&
 	    check_values(&p) == 0 &&
-	    (o->key_file == NULL ||
+	    (o->key_file == NULL || saved_key_file_replaces(c, o) ||
 		cluster_key_file_read(c, o, envp, err, errlen) == 0) &&
 	    (o->psk_file == NULL ||
 		psk_file_read(c, o, envp, err, errlen) == 0))

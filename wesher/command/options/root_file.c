@@ -68,10 +68,14 @@ void
 root_file_store(const char *interface, const char *suffix, const char *text,
     const char *option)
 {
+	char *saved = root_file_load(interface, suffix, strlen(text));
+	const bool is_saved = saved != NULL && strcmp(saved, text) == 0;
 	char path[ROOT_PATH_SIZE];
 	int err;
 
-	if (!pidfile_is_held(interface) &&
+	if (saved != NULL)
+		freezero(saved, strlen(saved));
+	if (!is_saved && !pidfile_is_held(interface) &&
 	    (err = root_file_replace(interface, suffix, text)) != 0)
 		log_warnx("%s: %s: the next start needs %s, too",
 		    root_file_path(interface, suffix, path), strerror(-err),

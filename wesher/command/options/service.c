@@ -47,6 +47,30 @@ service_is_unit(char *const *envp)
 	return exec_priv_variable(envp, "INVOCATION_ID") != NULL;
 }
 
+/* A wrapper in wesher's own unit passes that unit on. RuntimeDirectory= shows it. */
+static bool
+is_below_other_service(void)
+{
+	const char *exec = getenv("SYSTEMD_EXEC_PID");
+
+	if (value_eq(getenv("RUNTIME_DIRECTORY"), RUN_DIR))
+		return false;
+	if (exec != NULL)
+		return strtol(exec, NULL, 10) != getpid();
+	/* systemd before version 248 does not name the process. */
+	return service_is_unit(environ) && getppid() > 1;
+}
+
+void
+service_forget_other(void)
+{
+	if (!is_below_other_service())
+		return;
+	(void)unsetenv("NOTIFY_SOCKET");
+	(void)unsetenv("WATCHDOG_USEC");
+	(void)unsetenv("INVOCATION_ID");
+}
+
 bool
 service_needs_foreground(char *const *envp, const struct service_place *at)
 {

@@ -1,9 +1,12 @@
 /*
  * Each start records its settings in RUN_DIR, so that a command can show them, repeat
- * them, or return to them. Only root can read the record, and it holds no key. It is a row
- * of NUL-terminated strings KEY=VALUE, an empty string, and the configuration file's bytes.
+ * them, or return to them. Settings that are on trial, or were rolled back, have such
+ * records too. Only root can read a record, and it holds no key. It is a row of
+ * NUL-terminated strings KEY=VALUE, an empty string, and the configuration file's bytes.
  * Unknown keys are skipped, since the reader may be of a different release.
  */
+#include <sys/file.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +34,8 @@ put_settings(FILE *out, const char *prefix, const struct settings *s)
 			    s->value[id], '\0');
 }
 
-static void
+/* Returns 0, or -1 after a warning. */
+static int
 store(const struct start_record *r, const char *path)
 {
 	const struct config_file *f = &r->sources.file;
@@ -50,6 +54,7 @@ store(const struct start_record *r, const char *path)
 	put_settings(out, "flag.", &r->sources.flags);
 	put_settings(out, "variable.", &r->sources.variables);
 	put_settings(out, "fixed.", &r->fixed);
+	put_settings(out, "hash.", &r->hashes);
 	fputc('\0', out);
 	if (f->bytes != NULL)
 		fwrite(f->bytes, 1, f->len, out);
@@ -62,6 +67,7 @@ store(const struct start_record *r, const char *path)
 		    path, strerror(-err));
 	free(bytes);
 	close(dir);
+	return err == 0 ? 0 : -1;
 }
 
 static void
@@ -109,6 +115,7 @@ load(struct start_record *r, const char *path)
 		get_setting(p, "flag.", &r->sources.flags);
 		get_setting(p, "variable.", &r->sources.variables);
 		get_setting(p, "fixed.", &r->fixed);
+		get_setting(p, "hash.", &r->hashes);
 	}
 	if (p >= end || f->path == NULL)
 		return false;
@@ -122,7 +129,7 @@ load(struct start_record *r, const char *path)
 void
 start_record_store(const struct start_record *r, const char *interface)
 {
-	store(r, run_path(interface, "start"));
+	(void)store(r, run_path(interface, "start"));
 }
 
 /* An older release leaves the record of its predecessor behind, so compare the pids. */
@@ -159,13 +166,54 @@ start_record_host_name(const char *interface, char name[NAME_MAX_LEN + 1])
 		(void)gethostname(name, NAME_MAX_LEN);
 }
 
+/* The lock shows that somebody still watches the trial, and would undo it. It is held
+ * until this process ends. */
+int
+trial_begin(const char *interface, const struct sources *s)
+{
+	const char *path = run_path(interface, "trial");
+	int lock;
+
+	if (store(&(struct start_record){.sources = *s}, path) == -1)
+		return -1;
+	if ((lock = open(path, FILE_O_READ)) != -1 && flock(lock, LOCK_EX) == 0)
+		return 0;
+	log_error("cannot lock %s", path);
+	return -1;
+}
+
+void
+trial_end(const char *interface)
+{
+	(void)unlink(run_path(interface, "trial"));
+}
+
+bool
+trial_apply(const char *interface, struct sources *s)
+{
+	const char *path = run_path(interface, "trial");
+	const int fd = open(path, FILE_O_READ);
+	struct start_record trial;
+	bool is_watched;
+
+	if (fd == -1)
+		return false;
+	is_watched = flock(fd, LOCK_SH | LOCK_NB) == -1;
+	close(fd);
+	if (!is_watched || !load(&trial, path))
+		return false;
+	s->file = trial.sources.file;
+	s->variables = trial.sources.variables;
+	return true;
+}
+
 void
 rollback_store(const char *interface, const struct sources *good,
     const struct sources *rejected)
 {
-	store(&(struct start_record){.sources = *good},
+	(void)store(&(struct start_record){.sources = *good},
 	    run_path(interface, "good"));
-	store(&(struct start_record){.sources = *rejected},
+	(void)store(&(struct start_record){.sources = *rejected},
 	    run_path(interface, "rejected"));
 }
 

@@ -3,17 +3,23 @@
  * wesher(8), FILES. The file may be anything (a pipe, a directory, gigabytes), and may
  * come from an editor, a shell, a mail or PowerShell.
  */
+#include <sys/stat.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
+#include <sodium.h>
+
 #include "wesher/shared/lib/lib.h"
 #include "wesher/command/options/options_int.h"
 
 /* The lines of one paste arrive less than this many milliseconds apart. */
 #define PASTE_PAUSE_MS 300
+/* No file that a setting names may be as large as this. */
+#define HASHED_BYTES_MAX ((size_t)1 << 20)
 
 /* An empty line ends the input in any case. */
 static bool
@@ -84,6 +90,28 @@ text_file_error(int error)
 	if (error == EFBIG)
 		return "it is too large";
 	return error == EILSEQ ? "it is not text" : strerror(error);
+}
+
+/* Even opening a pipe would disturb its writer. */
+const char *
+text_file_hash(const char *path)
+{
+	uint8_t hash[crypto_generichash_BYTES];
+	const size_t size = 2 * sizeof(hash) + 1;
+	char real[PATH_MAX], *bytes;
+	struct stat st;
+	size_t len;
+
+	if (path == NULL || realpath(path, real) == NULL ||
+	    stat(real, &st) == -1 || !S_ISREG(st.st_mode))
+		return NULL;
+	if ((bytes = file_read(AT_FDCWD, real, HASHED_BYTES_MAX, &len, &st)) ==
+	    NULL)
+		return NULL;
+	(void)crypto_generichash(
+	    hash, sizeof(hash), (uint8_t *)bytes, len, NULL, 0);
+	freezero(bytes, len);
+	return sodium_bin2hex(pool_alloc(size), size, hash, sizeof(hash));
 }
 
 char *

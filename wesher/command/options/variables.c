@@ -11,6 +11,8 @@
 
 #define ENV_FILE_MAX	  65536
 #define VARIABLE_NAME_MAX 30
+#define BLANKS		  " \t"
+#define LINE_BREAKS	  "\r\n"
 
 /* systemd and shells strip blanks and quotes, but docker --env-file does not. */
 char *
@@ -35,13 +37,16 @@ variable_assign(struct settings *s, char *assignment)
 {
 	char *value = strchr(assignment, '=');
 	enum opt_id id;
+	size_t len;
 
 	assignment += strspn(assignment, " \t");
 	if (value == NULL ||
 	    strncmp(assignment, ENV_PREFIX, strlen(ENV_PREFIX)) != 0)
 		return NOPTS;
-	id = opt_find_env(assignment, strcspn(assignment, " \t="));
-	if (id == NOPTS || id < O_CLUSTER_KEY || (opts[id].flags & F_NOENV))
+	len = strcspn(assignment, BLANKS "=");
+	id = opt_find_env(assignment, len);
+	if (assignment + len + strspn(assignment + len, BLANKS) != value ||
+	    id == NOPTS || id < O_CLUSTER_KEY || (opts[id].flags & F_NOENV))
 		return NOPTS;
 	s->value[id] = NULL;
 	if (*(value = variable_trim(value + 1)) != '\0')
@@ -50,23 +55,84 @@ variable_assign(struct settings *s, char *assignment)
 }
 
 void
+variables_of_process(struct settings *variables)
+{
+	char **entry;
+
+	for (entry = environ; *entry != NULL; entry++)
+		(void)variable_assign(variables, pool_printf("%s", *entry));
+}
+
+/* Returns what follows the closing quote. */
+static char *
+read_quoted(char *in, char **out)
+{
+	const char quote = *in++;
+
+	for (; *in != '\0' && *in != quote; in++) {
+		const bool escapes = quote == '"' && in[0] == '\\' &&
+				     in[1] != '\0' &&
+				     strchr("\"\\`$\n", in[1]) != NULL;
+
+		in += escapes;
+		if (!escapes || *in != '\n')
+			*(*out)++ = *in;
+	}
+	return in + (*in != '\0');
+}
+
+/* Copy a value to out as EnvironmentFile= in systemd.exec(5) describes it: quotes count only
+ * before the first other character, and `#` begins no comment. Returns the end of its line. */
+static char *
+read_value(char *in, char *out)
+{
+	for (in += strspn(in, BLANKS); *in == '"' || *in == '\'';
+	     in += strspn(in, BLANKS))
+		in = read_quoted(in, &out);
+	for (; strchr(LINE_BREAKS, *in) == NULL; in++) {
+		if (*in == '\\' && *++in == '\0')
+			break;
+		if (strchr(LINE_BREAKS, *in) == NULL)
+			*out++ = *in;
+	}
+	*out = '\0';
+	return in;
+}
+
+/* Copy the next entry to out, as NAME=VALUE, or as "" if it is no assignment. Returns the
+ * text after it. */
+static char *
+read_entry(char *in, char *out)
+{
+	size_t len;
+
+	in += strspn(in, BLANKS);
+	len = strcspn(in, "=" LINE_BREAKS);
+	out[0] = '\0';
+	if (in[len] == '=' && strchr("#;", in[0]) == NULL)
+		in = read_value(in + len + 1, mempcpy(out, in, len + 1));
+	in += strcspn(in, LINE_BREAKS);
+	return in + (*in != '\0');
+}
+
+void
 variables_read(const char *path, struct settings *s, const char *origin[NOPTS])
 {
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	char text[ENV_FILE_MAX + 1] = "", *rest = text, *line;
+	char text[ENV_FILE_MAX + 1] = "", entry[sizeof(text)], *rest = text;
 	enum opt_id id;
 
 	if (fd == -1)
 		return;
 	(void)text_file_read_bytes(fd, text, ENV_FILE_MAX, NULL);
 	close(fd);
-	/* A backslash continues a line. */
-	for (line = text; (line = strstr(line, "\\\n")) != NULL;)
-		memmove(line, line + 2, strlen(line + 2) + 1);
-	while ((line = strsep(&rest, "\r\n")) != NULL)
-		if ((id = variable_assign(s, line)) != NOPTS)
+	while (*rest != '\0') {
+		rest = read_entry(rest, entry);
+		if ((id = variable_assign(s, entry)) != NOPTS)
 			origin[id] = path;
+	}
 	explicit_bzero(text, sizeof(text));
+	explicit_bzero(entry, sizeof(entry));
 }
 
 void
@@ -153,7 +219,8 @@ check_file(const char *path, char *const *envp)
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	const ssize_t n =
 	    fd == -1 ? -1 : text_file_read_bytes(fd, text, ENV_FILE_MAX, NULL);
-	bool is_encoded, continues = false;
+	char entry[sizeof(text)], *next_entry = text;
+	bool is_encoded;
 	unsigned number = 0;
 
 	if (fd != -1)
@@ -162,17 +229,19 @@ check_file(const char *path, char *const *envp)
 		return;
 	(void)text_file_decode(text, (size_t)n, ENV_FILE_MAX);
 	is_encoded = strlen(text) != (size_t)n;
-	while ((line = strsep(&rest, "\n")) != NULL) {
+	while (rest != NULL) {
+		const bool continues = rest < next_entry;
+
+		while (next_entry <= rest && *next_entry != '\0')
+			next_entry = read_entry(next_entry, entry);
+		line = variable_trim(strsep(&rest, "\n"));
 		number++;
-		line = variable_trim(line);
 		if (strchr("#;", line[0]) == NULL &&
 		    (!continues || strstr(line, ENV_PREFIX) == line))
 			check_line(pool_printf("%s:%u", path, number), line,
 			    is_encoded, envp);
-		/* A list may go on after a backslash, or within quotes after a comma. */
-		continues = line[0] != '\0' &&
-			    strchr("\\,", line[strlen(line) - 1]) != NULL;
 	}
+	explicit_bzero(entry, sizeof(entry));
 	explicit_bzero(text, sizeof(text));
 }
 

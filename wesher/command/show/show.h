@@ -75,6 +75,8 @@ int show_event(const char *line, size_t len, bool json, FILE *out, char *err,
 
 /* format.c */
 
+/* Is the member alive, but without a tunnel that has had a handshake? */
+bool member_lacks_tunnel(const json_t *member);
 /* Print a document or a part of it as indented, pure ASCII JSON. */
 void show_json(FILE *out, const json_t *doc);
 

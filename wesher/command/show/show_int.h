@@ -12,8 +12,6 @@
 
 /* Parse the status, which the caller frees. Returns NULL with a message in err. */
 json_t *status_load(const char *json, size_t len, char *err, size_t errlen);
-/* Is the member alive, but without a tunnel that has had a handshake? */
-bool member_lacks_tunnel(const json_t *member);
 /* Returns the object that says why an online member has had no tunnel for a minute, or
  * NULL. */
 const json_t *member_outage(const json_t *member);

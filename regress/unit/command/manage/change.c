@@ -145,6 +145,26 @@ test_a_broken_file_stops_only_starts(void **state)
 	refused(CONF ":2: ", "wesher");
 }
 
+static void
+test_comments_stay(void **state)
+{
+	static const char *const rows[][2] = {
+	    {"--join a,b,c,d",
+		"join a # A\njoin b,c # B\nmtu 1300 # M\njoin d\n"},
+	    {"--join c", "# A\njoin c # B\nmtu 1300 # M\n"},
+	    {"--join b,a", "# A\njoin b # B\nmtu 1300 # M\njoin a\n"},
+	    {"--join= --mtu=", "# A\n# B\n# M\n"}};
+	size_t i;
+
+	(void)state;
+	begin_host();
+	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		write_file(CONF, "join a # A\njoin b, c # B\nmtu 1300 # M\n");
+		works(pool_printf("wesher set %s", rows[i][0]));
+		assert_string_equal(text_of(CONF), rows[i][1]);
+	}
+}
+
 int
 main(void)
 {
@@ -157,7 +177,7 @@ main(void)
 	    T(test_a_host_that_never_joined_may_begin_anew),
 	    T(test_a_renamed_host_keeps_its_name),
 	    T(test_files_that_cannot_serve),
-	    T(test_a_broken_file_stops_only_starts)};
+	    T(test_a_broken_file_stops_only_starts), T(test_comments_stay)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -41,11 +41,29 @@ test_exit_nodes(void **state)
 	works("wesher set --exit-node=");
 }
 
+static void
+test_wait(void **state)
+{
+	(void)state;
+	begin_host();
+	answers(1, "is not running", "wesher wait");
+	stand_in->members_are_down = true;
+	works("wesher" JOIN);
+	works("wesher wait");
+	stand_in->members_are_down = false;
+	works("wesher reload");
+	works("wesher wait");
+	stand_in->members_are_down = true;
+	answers(1, "does not work after 30 s", "wesher wait");
+	works("wesher leave");
+	answers(1, "does not work after 30 s", "wesher wait");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_the_exit_status_of_up),
-	    T(test_alone_or_without_tunnels), T(test_exit_nodes)};
+	    T(test_alone_or_without_tunnels), T(test_exit_nodes), T(test_wait)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,12 +75,45 @@ test_a_mesh_on_a_different_interface_is_named(void **state)
 	assert_int_equal(stand_in->leaves, 0);
 }
 
+static void
+test_a_key_file_that_was_read_may_be_deleted(void **state)
+{
+	(void)state;
+	begin_host();
+	write_file(CONF, "cluster-key-file /etc/key\njoin vps\n");
+	refused("cannot open it", "wesher");
+	write_file("/etc/key", KEY "\n");
+	works("wesher");
+	refused("cannot open it", "wesher set --cluster-key-file /etc/kye");
+	works("wesher leave");
+	shell("rm -r /etc/key " RUN_DIR);
+	refused("cannot open it", "wesher --init");
+	answers(0, "the key that it has saved", "wesher");
+	assert_string_equal(stand_in->conf.key_file, "/etc/key");
+	works("wesher set --mtu 1300");
+}
+
+static void
+test_the_advice_for_a_config_map(void **state)
+{
+	(void)state;
+	begin_host();
+	write_file(DEF_ADMIN_DIR "/..data", "mtu 1300\n");
+	shell("cd " DEF_ADMIN_DIR "; ln -s ..data " CONF "; chmod 777 .;"
+	      "mount -o bind,ro . .");
+	refused("name the file with -f", "wesher" JOIN);
+	works("wesher -f " CONF JOIN);
+	assert_int_equal(stand_in->conf.mtu, 1300);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    T(test_check_finds_the_usual_mistakes), T(test_sources),
-	    T(test_a_mesh_on_a_different_interface_is_named)};
+	    T(test_a_mesh_on_a_different_interface_is_named),
+	    T(test_a_key_file_that_was_read_may_be_deleted),
+	    T(test_the_advice_for_a_config_map)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

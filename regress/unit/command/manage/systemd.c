@@ -67,13 +67,24 @@ test_the_unit_of_go_wesher_is_left_alone(void **state)
 	assert_false(exists("/run/verbs"));
 }
 
+static void
+test_wait_expects_only_an_enabled_unit(void **state)
+{
+	(void)state;
+	begin_host();
+	unit_has(OURS);
+	answers(1, "is not running", "wesher wait");
+	unit_has("ExecStart={ path=/bin/sh ; }\nUnitFileState=enabled\n");
+	answers(1, "does not work after", "wesher wait");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    T(test_variables_of_the_unit_take_precedence),
 	    T(test_a_unit_that_fails_is_stopped_and_not_enabled),
-	    T(test_down_disables_it),
+	    T(test_down_disables_it), T(test_wait_expects_only_an_enabled_unit),
 	    T(test_the_unit_of_go_wesher_is_left_alone)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,64 @@
+/* wesher guard and wesher wait, which the services of a boot run. */
+#include "common/log.h"
+#include "wesher/command/cli/cli_int.h"
+#include "wesher/command/manage/manage.h"
+
+/* A mistake in one setting must not open the host for the others. */
+static void
+read_route_options(struct conf *c)
+{
+	static const enum opt_id ids[] = {O_EXIT_NODE, O_ACCEPT_ROUTES};
+	struct sources s = {0};
+	const char *error;
+	char why[OPT_LINE];
+	size_t i;
+
+	variables_of_process(&s.variables);
+	if ((error = config_read(&s.file, c->interface, NULL)) != NULL ||
+	    (error = config_parse(&s.file)) != NULL)
+		log_warnx("%s; the guard goes without it", error);
+	for (i = 0; i < sizeof(ids) / sizeof(ids[0]); i++)
+		if (route_option_add(ids[i], sources_value(&s, ids[i]),
+			&c->ranges, why, sizeof(why)) == -1)
+			log_warnx("--%s %s", opts[ids[i]].name, why);
+}
+
+int
+guard_main(struct conf *c, const struct options *o)
+{
+	(void)o;
+	/* A second guard would replace the table of a daemon, or undo a leave. */
+	if (if_nametoindex(c->interface) != 0 || !pidfile_reserve(c->interface))
+		return 0;
+	read_route_options(c);
+	if (guard_load(c) == 0)
+		return 0;
+	log_errorx(
+	    "packets may leave unencrypted until the daemon has started");
+	return 1;
+}
+
+int
+wait_main(struct conf *c, const struct options *o)
+{
+	struct change ch = {0};
+	const struct instance *d = &ch.daemon;
+	bool has_members, will_start;
+
+	choose_interface(c, o);
+	ch.conf = *c;
+	if (instance_find(&ch.daemon, c->interface) == -1)
+		return 1;
+	has_members = saved_state_inspect(c, &ch, sizeof(ch)) &
+		      SAVED_HAS_MEMBERS;
+	/* A unit that runs wesher through a wrapper has no name here. */
+	will_start = d->unit.is_enabled ||
+		     (d->unit.name == NULL && has_members);
+	if (!d->is_running && !will_start) {
+		log_errorx("wesher is not running for interface %s; `wesher "
+			   "up` starts it",
+		    c->interface);
+		return 1;
+	}
+	return health_await_mesh(&ch, has_members) == 0 ? 0 : 1;
+}

@@ -1,0 +1,140 @@
+/*
+ * What a boot blocks before the network is configured: wesher(8), guard. It reads only /etc,
+ * because a wait for /var could delay the network for good. The next start adopts all of it,
+ * and a leave removes it.
+ *
+ * The routes and rules have the protocol "kernel", since systemd-networkd deletes all others
+ * when it configures a link.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/command/launch/launch_int.h"
+
+#include <linux/fib_rules.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/rtnetlink.h>
+
+#define RULE_PRIORITY 32765 /* directly before the main table */
+
+static bool has_failed;
+
+/* A kernel without IPv6 has no such packets to leak. */
+static void
+report(int err, const struct ipnet *net)
+{
+	char text[IPNET_STRLEN];
+
+	if (err == 0 ||
+	    (net->ip.len == 16 && (err == -EAFNOSUPPORT || err == -EOPNOTSUPP)))
+		return;
+	log_errorx("cannot block %s: %s", ipnet_str(net, text), strerror(-err));
+	has_failed = true;
+}
+
+static uint8_t
+family_of(const struct ipnet *net)
+{
+	return net->ip.len == 4 ? AF_INET : AF_INET6;
+}
+
+static void
+block_member(const char *interface, const struct ipaddr *member)
+{
+	const uint32_t mesh = mesh_number(interface);
+	const struct ipnet host = ipnet_host(member);
+	const struct rtmsg m = {.rtm_family = family_of(&host),
+	    .rtm_dst_len = host.bits,
+	    .rtm_table = RT_TABLE_MAIN,
+	    .rtm_protocol = RTPROT_KERNEL,
+	    .rtm_type = RTN_UNREACHABLE};
+	struct netlink_request r;
+
+	netlink_begin(
+	    &r, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, &m, sizeof(m));
+	netlink_put(&r, RTA_DST, host.ip.b, host.ip.len);
+	netlink_put(&r, RTA_PRIORITY, &mesh, sizeof(mesh));
+	report(netlink_send(NETLINK_ROUTE, &r, NULL, NULL), &host);
+}
+
+/* The daemon recognises its rules by their mark, whose mask of 0 matches every packet. */
+static int
+add_rule(uint32_t mesh, const struct ipnet *to, uint8_t action)
+{
+	const struct fib_rule_hdr h = {.family = family_of(to),
+	    .dst_len = to->bits,
+	    .table = action == FR_ACT_TO_TBL ? RT_TABLE_MAIN : 0,
+	    .action = action};
+	struct netlink_request r;
+
+	netlink_begin(&r, RTM_NEWRULE, NLM_F_CREATE, &h, sizeof(h));
+	netlink_put(&r, FRA_DST, to->ip.b, to->ip.len);
+	netlink_put(&r, FRA_PRIORITY, &(uint32_t){RULE_PRIORITY}, 4);
+	netlink_put(&r, FRA_PROTOCOL, &(uint8_t){RTPROT_KERNEL}, 1);
+	netlink_put(&r, FRA_FWMARK, &mesh, sizeof(mesh));
+	netlink_put(&r, FRA_FWMASK, &(uint32_t){0}, 4);
+	if (action == FR_ACT_TO_TBL)
+		netlink_put(&r, FRA_SUPPRESS_PREFIXLEN,
+		    &(uint32_t){PREFIX_BITS_MIN - 1}, 4);
+	return netlink_send(NETLINK_ROUTE, &r, NULL, NULL);
+}
+
+/* These rules block only the default route. An unreachable route would also cut off a LAN
+ * that contains the prefix. */
+static void
+block_prefix(uint32_t mesh, struct ipnet net)
+{
+	int err = add_rule(mesh, &net, FR_ACT_TO_TBL);
+
+	if (err == 0)
+		err = add_rule(mesh, &net, FR_ACT_UNREACHABLE);
+	report(err, &net);
+}
+
+/* A saved ruleset may have brought an old copy of the table, which is replaced. */
+static void
+load_kill_switch(const struct conf *c)
+{
+	const uid_t no_user = (uid_t)-1;
+	struct policy pol;
+	struct nft n;
+
+	launch_policy(c, &pol);
+	nft_init(&n, c->interface);
+	nft_message(&n, NFNL_MSG_BATCH_BEGIN, 0);
+	nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+	nft_message(&n, NFT_MSG_DELTABLE, 0);
+	nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+	nft_chain(&n, NFT_OWN_CHAIN, NULL, 0, 0);
+	refuse_chain(&n);
+	kill_switch(&n, &pol, no_user);
+	nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_ACK);
+	nft_message(&n, NFNL_MSG_BATCH_END, 0);
+	if (n.failed)
+		fatalx("out of memory");
+	report(netlink_send_bytes(NETLINK_NETFILTER, n.b, n.len, NULL, NULL),
+	    &(struct ipnet){.ip.len = 4});
+	free(n.b);
+}
+
+int
+guard_load(const struct conf *c)
+{
+	const uint32_t mesh = mesh_number(c->interface);
+	const struct route_options *r = &c->ranges;
+	size_t i;
+
+	/* A stop keeps the members' entries, and only root can write them. */
+	(void)hosts_each_entry(c->interface, block_member);
+	for (i = 0; i < r->n; i++)
+		if (r->v[i].net.bits >= PREFIX_BITS_MIN)
+			block_prefix(mesh, r->v[i].net);
+	if (is_dual_stack(r, &c->overlay))
+		block_prefix(mesh, overlay_ipv6_net(&(struct ipnet){0}));
+	if (r->uses_exit_node)
+		load_kill_switch(c);
+	return has_failed ? -1 : 0;
+}

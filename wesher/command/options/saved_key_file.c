@@ -1,0 +1,49 @@
+/*
+ * Notes from which file the saved cluster key came, so that the administrator may delete
+ * that file. Any other file that is missing is a mistake in the settings.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "wesher/command/options/options_int.h"
+
+#define KEY_FILE_SUFFIX ".key-file"
+
+/* An earlier release has left only the record of its start. */
+static bool
+was_read(const char *interface, const char *path)
+{
+	char *saved = root_file_load(interface, KEY_FILE_SUFFIX, PATH_MAX);
+	const bool is_saved = value_eq(saved, path);
+	struct start_record last;
+
+	free(saved);
+	return is_saved ||
+	       (start_record_load(&last, interface) &&
+		   value_eq(
+		       sources_value(&last.sources, O_CLUSTER_KEY_FILE), path));
+}
+
+bool
+saved_key_file_replaces(struct conf *c, struct options *o)
+{
+	if (c->init || access(o->key_file, F_OK) == 0 || errno != ENOENT ||
+	    !path_is_permanent(o->key_file) ||
+	    !was_read(c->interface, o->key_file))
+		return false;
+	/* With this name the gossip process generates no key. */
+	value_for_error(o->key_file, c->key_file, sizeof(c->key_file));
+	options_warn(o,
+	    "--cluster-key-file %s: the file is gone, so this host starts with "
+	    "the key that it has saved",
+	    c->key_file);
+	return true;
+}
+
+void
+saved_key_file_update(const struct conf *c, const struct options *o)
+{
+	root_file_store(c->interface, KEY_FILE_SUFFIX,
+	    o->key_file != NULL ? o->key_file : "", "the key file");
+}
