@@ -11,9 +11,10 @@ check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
 for unit in wesher.service wesher@.service; do
 	check "$unit: nothing in it is left open" not grep -q '@[A-Z]*@' \
 	    "$units/$unit"
-	# In tenths; what remains is explained in the unit.
-	check "$unit: rated 2.4 or better" with_private_run systemd-analyze security \
-	    --offline=true --no-pager --threshold=24 "$units/$unit"
+	# In tenths; what remains is explained in the unit. A unit without default dependencies
+	# gets no credit for its private mounts.
+	check "$unit: rated 2.5 or better" with_private_run systemd-analyze security \
+	    --offline=true --no-pager --threshold=25 "$units/$unit"
 	check "$unit: the six capabilities, no more" grep -qx \
 	    'CapabilityBoundingSet=CAP_NET_ADMIN CAP_KILL CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_SETPCAP' \
 	    "$units/$unit"
@@ -37,13 +38,47 @@ verify() {
 		printf "#!/bin/sh\n" >"$root/$v_program"
 		chmod 755 "$root/$v_program"
 	done
-	for v_unit in wesher.service wesher@wg1.service; do
+	for v_unit in wesher.service wesher@wg1.service wesher-guard@wg1.service \
+	    wesher-online@wg1.service wesher-started.target; do
 		with_private_run systemd-analyze verify --man=no --recursive-errors=no \
 		    --root="$root" "$v_unit" 2>&1 || return 1
 	done | grep -E 'wesher' | grep -v 'Failed to prepare' && return 1
 	return 0
 }
 check "no complaint about them" verify
+
+cat >"$OUT/fstab" <<'END'
+/dev/sda1 /srv ext4 defaults 0 2
+nas:/a /mnt/a\040b nfs nofail 0 0
+/dev/sdb1 /iscsi ext4 _netdev 0 0
+//nas/c /mnt/c cifs guest,x-wesher.nowait 0 0
+nas:/var /var nfs defaults 0 0
+/dev/sdb2 none swap _netdev 0 0
+nas:/e /mnt/e nfs defaults 0 0
+/mnt/e/www /srv/www none bind 0 0
+nas:/f /mnt/f nfs defaults 0 0
+/mnt/f /var/tmp none bind,_netdev 0 0
+/iscsi/late /srv/late none bind,nofail 0 0
+#nas:/d /mnt/d nfs defaults 0 0
+END
+generates() { # LINES ENABLED-UNIT...
+	g_wanted=$1
+	shift
+	rm -rf "$OUT/generated"
+	mkdir "$OUT/generated"
+	LIBMOUNT_FSTAB=$OUT/fstab unshare -m sh -ec 'out=$1; shift
+	    mount -t tmpfs none /etc/systemd
+	    mkdir -p /etc/systemd/system/multi-user.target.wants
+	    for unit; do ln -s none "/etc/systemd/system/multi-user.target.wants/$unit"; done
+	    "$0" "$out"' "$units-generators/wesher-generator" "$OUT/generated" "$@" || return
+	test "$(cd "$OUT/generated" && grep -r ^After= . | sort | tee /dev/stderr)" = "$g_wanted"
+}
+if [ "$(id -u)" = 0 ]; then
+	after="wesher.conf:After=wesher-online@wgoverlay.service wesher-online@wg1.service"
+	check "no mount waits for a mesh that is not enabled" generates ""
+	check "network mounts wait for the enabled ones" generates "./iscsi.mount.d/$after
+./mnt-a\\x20b.mount.d/$after" wesher.service wesher@wg1.service
+fi
 
 # At level debug systemd prints the unit with its specifiers expanded.
 names_credential() { # UNIT

@@ -5,6 +5,7 @@
 #	boot NAME ADDR/LEN [BRIDGE]  start a host
 #	plug NAME ADDR/LEN [BRIDGE]  make only its network namespace
 #	reboot NAME         stop it in good order, start it anew
+#	power_cut NAME      end all its processes at once; power_on NAME starts it anew
 #	booted NAME         everything that is to start there has
 #	on NAME COMMAND...  run a command there, as root
 #	quietly COMMAND...  show its output only if it fails
@@ -60,17 +61,31 @@ reboot() { # NAME
 	power_off "$1" && power_on "$1"
 }
 
-# A real host loses its interfaces, routes, rules and tables. A namespace keeps them.
 power_off() { # NAME
 	on "$1" systemctl poweroff 2>/dev/null # no logind
+	lose_kernel_state "$1"
+}
+
+power_cut() { # NAME
+	echo 1 >"$CG/$1/cgroup.kill"
+	lose_kernel_state "$1"
+}
+
+# A real host loses its interfaces, routes, rules and tables. A namespace keeps them.
+lose_kernel_state() { # NAME
 	wait_until 60 powered_off "$1" || return 1
 	for r_link in $(ip -n "$1" -o link show type wireguard | cut -d : -f 2); do
 		ip -n "$1" link del "$r_link"
 	done
 	for r_family in -4 -6; do
 		ip -n "$1" $r_family route flush table all proto 119
+		ip -n "$1" $r_family route flush table all type unreachable
 		ip -n "$1" $r_family rule flush proto 119
 	done
+	if [ -e "$DIR/$1/has-dhcp" ]; then
+		ip -n "$1" addr flush dev eth0
+		ip -n "$1" link set eth0 down
+	fi
 	ip netns exec "$1" sh -c 'nft flush ruleset; echo 0 >/proc/sys/net/ipv4/ip_forward'
 }
 
@@ -107,7 +122,8 @@ is_clean() { # NAME
 		ip netns exec "$1" nft list tables
 		for ic_family in -4 -6; do
 			ip -n "$1" $ic_family route show table all proto 119
-			ip -n "$1" $ic_family rule | grep 'proto 119'
+			ip -n "$1" $ic_family route show type unreachable
+			ip -n "$1" $ic_family rule | grep -e 'proto 119' -e fwmark
 		done
 		grep 'managed automatically' "$DIR/$1/etc/hosts"
 	} 2>&1 | sed 's/^/# left: /' | grep .

@@ -27,7 +27,10 @@ trap 'exit 1' HUP INT TERM
 for need in dpkg-deb cpio apt-get dpkg-buildpackage dh; do
 	command -v $need >/dev/null || missing "$need is missing, try make deps"
 done
-sh regress/vm/root build/vm/root ||
+# Only the stories need NetworkManager.
+root=build/vm/root more=''
+[ "${LENGTH:-}" != long ] || root=build/vm/root-long more="network-manager dbus"
+sh regress/vm/root $root "$more" ||
     missing "no Debian root could be made"
 
 # The date in its changelog is the commit's.
@@ -92,9 +95,10 @@ if command -v apparmor_parser >/dev/null; then
 fi
 (cd "$tmp/x" && find w/deb -print0 |
     cpio -0 -o -H newc -R 0:0 --quiet) >"$tmp/deb.cpio"
-cat build/vm/root/root.cpio "$tmp/deb.cpio" >"$tmp/add.cpio"
+cat $root/root.cpio "$tmp/deb.cpio" >"$tmp/add.cpio"
 
 stories='' each=1800 all=2400
 [ "${LENGTH:-}" != long ] || stories=regress/vm/stories each=3000 all=3900
-[ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/options ${stories:+- "$stories"}
+[ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/options - regress/vm/boot \
+    ${stories:+- "$stories"}
 LIMIT=$each regress/vm/run -a "$tmp/add.cpio" -m 2048 -t $all "$@"
