@@ -31,11 +31,7 @@ guard_main(struct conf *c, const struct options *o)
 	if (if_nametoindex(c->interface) != 0 || !pidfile_reserve(c->interface))
 		return 0;
 	read_route_options(c);
-	if (guard_load(c) == 0)
-		return 0;
-	log_errorx(
-	    "packets may leave unencrypted until the daemon has started");
-	return 1;
+	return guard_load(c) == 0 ? 0 : 1;
 }
 
 int

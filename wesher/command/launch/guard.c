@@ -31,7 +31,8 @@ report(int err, const struct ipnet *net)
 	if (err == 0 ||
 	    (net->ip.len == 16 && (err == -EAFNOSUPPORT || err == -EOPNOTSUPP)))
 		return;
-	log_errorx("cannot block %s: %s", ipnet_str(net, text), strerror(-err));
+	log_errorx("cannot block %s: %s; its packets may leave unencrypted",
+	    ipnet_str(net, text), strerror(-err));
 	has_failed = true;
 }
 

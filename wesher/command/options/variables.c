@@ -232,7 +232,7 @@ check_file(const char *path, char *const *envp)
 	while (rest != NULL) {
 		const bool continues = rest < next_entry;
 
-		while (next_entry <= rest && *next_entry != '\0')
+		if (!continues)
 			next_entry = read_entry(next_entry, entry);
 		line = variable_trim(strsep(&rest, "\n"));
 		number++;
@@ -240,6 +240,9 @@ check_file(const char *path, char *const *envp)
 		    (!continues || strstr(line, ENV_PREFIX) == line))
 			check_line(pool_printf("%s:%u", path, number), line,
 			    is_encoded, envp);
+		/* An entry ends at a CR, but its line at the LF. */
+		if (rest != NULL && next_entry < rest)
+			next_entry = rest;
 	}
 	explicit_bzero(entry, sizeof(entry));
 	explicit_bzero(text, sizeof(text));
