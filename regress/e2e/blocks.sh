@@ -6,7 +6,7 @@
 # A line behind a prompt ("host1# ") is run on that host. What is shown below it
 # has to be in its output, line by line; numbers may differ, and " ..." at the
 # end stands for the rest of a line. A command that shows nothing has to end
-# with 0.
+# with 0. The commands read the file $INPUT, if that is set.
 : "${PAGE:=$TOP/man/firewalls.md}"
 
 # "HOST COMMAND" for a line behind a prompt, "> LINE" for what it shows.
@@ -29,7 +29,7 @@ plain() {
 # Every line of $DIR/shown is in what the command prints.
 prints() { # HOST COMMAND
 	on "$1" env PATH="${WESHER%/*}:$PATH" sh -c "$2" >"$DIR/said" 2>&1 \
-	    </dev/null
+	    <"${INPUT:-/dev/null}"
 	p_status=$?
 	[ -s "$DIR/shown" ] || return $p_status
 	plain <"$DIR/said" >"$DIR/said.plain"

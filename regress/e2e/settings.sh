@@ -90,3 +90,44 @@ power_cut() { # NAME
 	wait_until 20 test ! -e "$DIR/$1/run/wireguard/$IF.sock"
 	rm -rf "$DIR/$1/run/wesher"
 }
+
+founds() { # NAME [OPTION...]: a mesh with signed members
+	fd_at=$1
+	shift
+	echo "a long passphrase" >"$DIR/pass"
+	must "$fd_at creates a mesh" exits 0 "$fd_at" up --new-mesh --passphrase-file "$DIR/pass" "$@"
+}
+
+signs() { # NAME ARGUMENT...: a command that needs the administrator's key
+	sg_at=$1
+	shift
+	on "$sg_at" timeout 60 "$WESHER" "$@" --passphrase-file "$DIR/pass" 2>>"$DIR/$sg_at.log"
+}
+
+invites_for_later() { # NAME NEW [TIME]: the line is in $DIR/NEW.invitation
+	signs "$1" invite "$2" --expires "${3:-1d}" >"$DIR/$2.invitation"
+}
+
+joins_as() { # NAME INVITED [OPTION...]
+	ja_at=$1 ja_file=$DIR/$2.invitation
+	shift 2
+	exits 0 "$ja_at" up --invitation-file "$ja_file" "$@"
+}
+
+has_problem() { # NAME CODE
+	status_of "$1" '.problems[].code' | grep -qx "$2"
+}
+
+has_name_at() { # MEMBER NAME N: online, at that host number
+	[ "$(member "$1" "$2" addr)" = "$SUBNET.$3:7946" ] && state_is "$1" "$2" alive
+}
+
+has_own_admission() { # MEMBER NAME
+	on "$1" "$WESHER" members | grep -Eq "^$2 +alive .* key "
+}
+
+copies_disk() { # FROM TO
+	on "$1" mkdir -p /etc/wesher
+	on "$1" tar -C / -cf "$DIR/backup" etc/wesher var/lib/wesher var/lib/wesher-priv
+	on "$2" tar -C / -xf "$DIR/backup"
+}

@@ -3,6 +3,7 @@
  * commands in cli/command_table.c.
  */
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -76,6 +77,8 @@ main(int argc, char **argv)
 	options_wipe(argc, argv, environ);
 	if (ret == -1)
 		log_errorx("%s", err);
+	if (ret == -1 && o.command->tasks != NULL && o.operand == NULL)
+		fputs(o.command->tasks, stderr);
 	ret = ret == -1 ? 1 : command_run(&conf, &o);
 	sodium_memzero(&conf, sizeof(conf));
 	sodium_memzero(&o, sizeof(o));

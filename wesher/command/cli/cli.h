@@ -31,7 +31,8 @@ struct command {
 	const char *summary; /* one line in the list of commands */
 	const char *description, *example; /* for `wesher help COMMAND` */
 	struct operand operand, second;
-	bool has_tasks; /* The first operand is a subcommand. */
+	/* If the first operand is a subcommand, a line about each; else NULL. */
+	const char *tasks;
 	bool has_words; /* The subcommand parses the other operands. */
 	/* The command's options, terminated by NOPTS. NULL means all options of the
 	 * daemon. */

@@ -72,7 +72,7 @@ bool may_set_implicitly(const char *interface, enum opt_id setting);
 /* Choose the only running daemon, unless the interface was given or has ever been used. */
 void choose_interface(struct conf *c, const struct options *o);
 /* What a command in an advice needs in order to mean this mesh; "" for the default. */
-const char *interface_option(const struct conf *c);
+const char *interface_option(const char *interface);
 
 /* device_admission.c */
 
@@ -223,6 +223,10 @@ bool rules_have_same_text(const struct rules *a, const struct rules *b);
 
 /* command_table.c */
 
+#define OPTIONS(...) ((const enum opt_id[]){__VA_ARGS__, NOPTS})
+
+/* NULL stands for all options of the daemon. */
+bool option_is_listed(const enum opt_id *list, enum opt_id id);
 /* Returns NULL if there is no such command. */
 const struct command *command_find(const char *name);
 /* Returns the name of the command that the user has probably meant, or NULL. */

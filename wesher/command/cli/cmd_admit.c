@@ -27,7 +27,7 @@ struct signing {
 };
 
 static bool
-needs_full_snapshot(const struct options *o)
+has_action(const struct options *o)
 {
 	return o->expel != NULL || o->ticket != NULL || o->end_ticket != NULL ||
 	       o->upgrade || o->new_admin_file != NULL;
@@ -143,6 +143,8 @@ plan_from_options(struct signing *s)
 		return plan_expel(p, o->expel);
 	if (o->end_ticket != NULL)
 		return plan_end_ticket(p, o->end_ticket, o->keep);
+	if (o->keep)
+		return plan_keep_host(p, o->operand);
 	if (o->upgrade)
 		return plan_upgrade(p, NULL);
 	if (o->new_admin_file != NULL)
@@ -174,7 +176,8 @@ is_other_name(const struct signing *s)
 static int
 plan_requests(struct signing *s, char *text)
 {
-	const bool whole = needs_full_snapshot(s->o);
+	const bool whole = has_action(s->o) || s->o->keep ||
+			   s->o->given[O_EXPIRES];
 	struct request *q = &s->request;
 	int got;
 
@@ -183,7 +186,7 @@ plan_requests(struct signing *s, char *text)
 		    (whole &&
 			(s->plan.nrecords > 0 || !q->snapshot->is_informed)))
 			break;
-		if (is_other_name(s))
+		if (!whole && is_other_name(s))
 			continue;
 		if (load_trusted_keys(s) == -1 ||
 		    (whole ? plan_from_options(s)
@@ -191,7 +194,8 @@ plan_requests(struct signing *s, char *text)
 		    check_key(s) == -1)
 			return -1;
 	}
-	if (got == 0 && s->o->operand != NULL && s->plan.nrecords != 1) {
+	if (got == 0 && !whole && s->o->operand != NULL &&
+	    s->plan.nrecords != 1) {
 		log_errorx(
 		    "expected one request of %s on standard input, found %zu: "
 		    "check the name of that host",
@@ -232,14 +236,17 @@ print_record(const struct record *r)
 static int
 print_signed(struct signing *s)
 {
+	const bool makes_ticket = s->o->ticket != NULL ||
+				  s->o->given[O_EXPIRES];
 	size_t i;
 
-	if (s->o->ticket != NULL) {
-		s->ticket.invitation.ticket = s->plan.records[0];
-		return invitation_print(&s->ticket);
-	}
-	for (i = 0; i < s->plan.nrecords; i++)
+	for (i = 0; i < s->plan.nrecords - makes_ticket; i++)
 		print_record(&s->plan.records[i]);
+	if (makes_ticket) {
+		s->ticket.invitation.ticket = s->plan.records[i];
+		return fflush(stdout) == EOF ? -1
+					     : invitation_print(&s->ticket);
+	}
 	if (s->renewal.b != NULL)
 		signed_rules_print(&s->renewal.rules, "", stdout);
 	return fflush(stdout) == EOF ? -1 : 0;
@@ -288,7 +295,7 @@ admit_main(struct conf *c, const struct options *o)
 	struct signing s = {.c = c, .o = o};
 	int ret;
 
-	if (o->operand != NULL && needs_full_snapshot(o)) {
+	if (o->operand != NULL && has_action(o)) {
 		log_errorx("admit: a NAME is only for an admission; see wesher "
 			   "help admit");
 		return 1;

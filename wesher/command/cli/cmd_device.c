@@ -102,9 +102,9 @@ check_device(const struct conf *c, const struct options *o,
 	char line[CONTROL_LINE_MAX];
 	int ret;
 
-	snprintf(line, sizeof(line), "device-check %s%s %s",
-	    enables_gateway ? "first " : "", o->full_tunnel ? "full" : "split",
-	    o->name);
+	snprintf(line, sizeof(line), "device-check %s%s%s %s",
+	    enables_gateway ? "first " : "", o->replace ? "replace " : "",
+	    o->full_tunnel ? "full" : "split", o->name);
 	if (proxy_start(&s.proxy, c, o, true) == -1)
 		return 2;
 	if ((ret = proxy_host(&s.proxy, &s.host)) == 0 &&
@@ -161,7 +161,7 @@ add_device(const struct conf *c, const struct options *o)
 		fprintf(stderr,
 		    "making this host a gateway, as `wesher set --gateway%s` "
 		    "does\n",
-		    interface_option(c));
+		    interface_option(c->interface));
 		if (set_settings(c->interface,
 			&(struct settings){.value[O_GATEWAY] = "true"}) ==
 		    CHANGE_FAILED)
@@ -192,7 +192,7 @@ remove_device(const struct conf *c, const struct options *o)
 	if ((ret = daemon_command(c, o, line)) == 0 && has_admission)
 		log_warnx("the admission of %s stays valid for this gateway: "
 			  "end it with `wesher expel %s%s`%s",
-		    o->name, o->name, interface_option(c),
+		    o->name, o->name, interface_option(c->interface),
 		    is_offline ? " on the member that has the administrator's "
 				 "key, or see --expel in `wesher help admit`"
 			       : "");

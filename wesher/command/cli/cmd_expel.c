@@ -1,6 +1,39 @@
 /* wesher expel revokes the admission of a member, or a ticket. */
+#include <string.h>
+
+#include "common/log.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/command/sign/sign.h"
+
+#define SHOWN_SIZE (4 * NAME_MAX_LEN + 1)
+
+/* A typo would be reported as a success, and leave the stolen host in the mesh. */
+static int
+confirm_unknown_name(struct session *s, const char *name)
+{
+	struct nearest n = {.typed = name};
+	char shown[SHOWN_SIZE];
+	const int ret = session_load_snapshot(s, NULL);
+	uint32_t i;
+
+	if (ret != 0)
+		return ret;
+	for (i = 0; i < s->snapshot->n; i++) {
+		const struct snapshot_entry *e = &s->snapshot->entry[i];
+
+		if (strcmp(e->record.name, name) == 0 &&
+		    e->record.sig.kind != RECORD_EXPULSION)
+			return 0;
+		if (e->is_host || e->record.sig.kind == RECORD_ADMISSION)
+			nearest_consider(&n, e->record.name);
+	}
+	log_warnx("no member or device is named %s%s%s", name,
+	    n.best != NULL ? "; the nearest name is " : "",
+	    n.best != NULL
+		? log_vis(shown, sizeof(shown), n.best, strlen(n.best))
+		: "");
+	return !prompt_confirm(pool_printf("expel %s anyway?", name));
+}
 
 static int
 expel(struct session *s)
@@ -11,6 +44,9 @@ expel(struct session *s)
 	/* The first host of a mesh must admit itself before it can expel a name. */
 	if (!s->host.admitted && s->host.is_alone && s->host.has_records &&
 	    (ret = session_admit_self(s)) != 0)
+		return ret;
+	if (o->operand != NULL && s->host.has_records && prompt_can_ask() &&
+	    (ret = confirm_unknown_name(s, o->operand)) != 0)
 		return ret;
 	if ((ret = session_load_snapshot(s, o->operand)) != 0)
 		return ret;

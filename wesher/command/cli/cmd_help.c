@@ -12,6 +12,40 @@
 #define GROUP_COLUMNS	 9
 #define SUMMARY_COLUMN	 30
 
+/* The groups of `wesher help up` and `wesher help set`. The other options come first. */
+/* clang-format off */
+static const struct {
+	const char *title;
+	const enum opt_id *options;
+} groups[] = {
+    {"Routes, relay and phones", OPTIONS(O_ADVERTISE_ROUTES, O_NO_SNAT,
+	O_ACCEPT_ROUTES, O_ADVERTISE_EXIT_NODE, O_EXIT_NODE, O_DNS, O_GATEWAY,
+	O_RELAY, O_RELAY_RATE)},
+    {"Keys and admission", OPTIONS(O_ADMIN_FILE, O_PASSPHRASE_FILE,
+	O_CLUSTER_KEY, O_CLUSTER_KEY_FILE, O_INIT, O_ADMIN_KEY, O_ADMISSION)},
+    {"Access rules and preshared keys", OPTIONS(O_RULES_FILE, O_REQUIRE_RULES,
+	O_TRUST_IFACE, O_PSK_FILE, O_REQUIRE_PSK)},
+    {"Addresses and ports", OPTIONS(O_BIND_ADDR, O_BIND_IFACE, O_ADVERTISE_ADDR,
+	O_CLUSTER_PORT, O_WIREGUARD_PORT, O_EXCLUSIVE_NET, O_OVERLAY_ADDR,
+	O_ALLOW_STATIC)},
+    {"Interface and tunnels", OPTIONS(O_INTERFACE, O_MTU, O_KEEPALIVE,
+	O_HOLD_DOWN, O_FORGET_AFTER, O_KEEP_INTERFACE)},
+    {"This host", OPTIONS(O_NO_ETC_HOSTS, O_HOSTS_DOMAIN, O_METRICS,
+	O_LOG_LEVEL, O_USER)}};
+/* clang-format on */
+#define GROUPS (sizeof(groups) / sizeof(groups[0]))
+
+/* Returns GROUPS for an option that is in no group. */
+static size_t
+group_of(const struct command *cmd, enum opt_id id)
+{
+	size_t i = cmd->edits_settings ? 0 : GROUPS;
+
+	while (i < GROUPS && !option_is_listed(groups[i].options, id))
+		i++;
+	return i;
+}
+
 /* Continue a line at this column, and break it between words. */
 static void
 print_wrapped(int column, int indent, const char *text)
@@ -61,7 +95,7 @@ print_commands(void)
 }
 
 static void
-print_options(const struct command *cmd)
+print_options(const struct command *cmd, size_t group)
 {
 	char form[NOPTS][48];
 	int len, widest = 0;
@@ -78,7 +112,7 @@ print_options(const struct command *cmd)
 			widest = len;
 	}
 	for (id = 0; id < NOPTS; id++)
-		if (command_shows(cmd, id))
+		if (command_shows(cmd, id) && group_of(cmd, id) == group)
 			print_wrapped(
 			    printf("%s", form[id]), widest + 2, opts[id].help);
 }
@@ -86,12 +120,20 @@ print_options(const struct command *cmd)
 static void
 print_details(const struct command *cmd)
 {
+	size_t i;
+
 	putchar('\n');
 	print_wrapped(0, 0, cmd->description);
 	if (cmd->root)
 		printf("Requires root.\n");
+	if (cmd->tasks != NULL)
+		printf("\nTasks:\n%s", cmd->tasks);
 	printf("\nOptions:\n");
-	print_options(cmd);
+	print_options(cmd, GROUPS);
+	for (i = 0; cmd->edits_settings && i < GROUPS; i++) {
+		printf("\n%s:\n", groups[i].title);
+		print_options(cmd, i);
+	}
 	printf("\nExample:\n  %s\n", cmd->example);
 }
 

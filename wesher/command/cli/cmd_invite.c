@@ -1,6 +1,7 @@
 /*
  * wesher invite prints an invitation, waits until the new host joins, and signs its
- * admission. With --ticket it prints a ticket and exits.
+ * admission. With --ticket or --expires it prints a ticket and exits, and --keep signs the
+ * admission of a host that has joined with one.
  *
  * The daemon cannot choose what is signed: sign/this_host.c verifies this host, and
  * the new host proves that it has the secret. The daemon does choose the settings and
@@ -17,6 +18,9 @@
 #include "wesher/command/sign/sign.h"
 
 #define POLL_INTERVAL 250 /* ms */
+#define JOIN_COMMAND  "    wesher up --invitation-file -\n"
+#define PASTE_ADVICE \
+	"on %s, run this command and paste the line above:\n" JOIN_COMMAND
 
 /* Get the snapshot and fill the invitation. The first signed record fixes the mesh id. */
 static int
@@ -59,13 +63,33 @@ make_ticket(struct session *s, struct conf *t)
 	if ((ret = session_publish(s, NULL)) != 0)
 		return ret;
 	t->invitation.by[0] = '\0';
-	t->invitation.ticket = s->plan.records[0];
+	t->invitation.ticket = s->plan.records[s->plan.nrecords - 1];
 	if (invitation_print(t) == -1)
 		return 1;
-	fputs("on each new host, run this command and give it the ticket:\n"
-	      "    wesher up --invitation-file -\n",
-	    stderr);
+	if (s->o->operand == NULL)
+		fputs("on each new host, run this command and give it the "
+		      "ticket:\n" JOIN_COMMAND,
+		    stderr);
+	else
+		fprintf(stderr,
+		    PASTE_ADVICE "when it has joined, run this here:\n"
+				 "    wesher invite %s --keep%s\n",
+		    s->o->operand, s->o->operand,
+		    interface_option(s->proxy.interface));
 	return 0;
+}
+
+static int
+keep_host(struct session *s)
+{
+	const int ret = session_load_snapshot(s, NULL);
+
+	if (ret != 0)
+		return ret;
+	if (plan_keep_host(&s->plan, s->o->operand) == -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	return session_publish(s, stderr);
 }
 
 /* With --admission warn, a member without an admission may be invited. */
@@ -138,7 +162,8 @@ invite_host(struct session *s, struct conf *t, const char *name)
 			   "ticket with --ticket");
 		return 1;
 	}
-	if (is_online_member(s->snapshot) && !s->o->replace) {
+	if (is_online_member(s->snapshot) && !s->o->replace &&
+	    !s->o->given[O_EXPIRES]) {
 		log_errorx(
 		    "%s is an online member: give the new host a different "
 		    "name, or replace the member with --replace",
@@ -151,17 +176,17 @@ invite_host(struct session *s, struct conf *t, const char *name)
 		    name);
 		return 1;
 	}
+	t->invitation.has_first_admins = s->plan.ledger != NULL &&
+					 s->plan.ledger->head.nretired == 0;
+	if (s->o->given[O_EXPIRES])
+		return make_ticket(s, t);
 	/* An older release accepts no invitation without the cluster key. */
 	t->nkeys = s->snapshot->uses_v1 || !s->host.has_records;
 	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));
 	if ((t->nkeys > 0 && proxy_cluster_key(&s->proxy, t->keys[0]) != 0) ||
 	    invitation_print(t) == -1)
 		return 1;
-	fprintf(stderr,
-	    "on %s, run this command and paste the line above:\n"
-	    "    wesher up --invitation-file -\n"
-	    "waiting for it to join\n",
-	    name);
+	fprintf(stderr, PASTE_ADVICE "waiting for it to join\n", name);
 	if (wait_for_proof(&s->proxy, &t->invitation, &id) == -1)
 		return 1;
 	if ((ret = session_load_snapshot(s, name)) != 0 ||
@@ -180,8 +205,10 @@ invite_main(struct conf *c, const struct options *o)
 	int ret;
 
 	if (session_start(&s, c, o) != 0 || session_check_key(&s) != 0 ||
-	    session_unlock(&s) != 0)
+	    (!o->keep && session_unlock(&s) != 0))
 		ret = 1;
+	else if (o->keep)
+		ret = keep_host(&s);
 	else if ((ret = prepare_invitation(&s, c,
 		      o->operand != NULL ? o->operand : s.host.name, &token)) ==
 		 0)

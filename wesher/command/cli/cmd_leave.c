@@ -103,11 +103,23 @@ warn_of_unsaved(const struct sources *s)
 			    opts[id].name, sources_value(s, id));
 }
 
+static bool
+may_disconnect(const char *interface)
+{
+	if (!prompt_can_ask() || !login_uses_mesh(interface))
+		return true;
+	log_warnx("you are logged in through the mesh, so this ends your "
+		  "session, and you need a different way back in");
+	return prompt_confirm("leave the mesh anyway?");
+}
+
 int
 leave_main(struct conf *c, const struct options *o)
 {
 	struct start_record record;
 
+	if (!may_disconnect(c->interface))
+		return 1;
 	if (!pidfile_is_held(c->interface))
 		return leave_after_stop(c, o);
 	if (netns_is_other(RUN_DIR, c->interface)) {
@@ -146,7 +158,8 @@ down_main(struct conf *c, const struct options *o)
 	bool stays_enabled;
 
 	choose_interface(c, o);
-	if (change_begin(&ch, c->interface, false) == -1)
+	if (!may_disconnect(c->interface) ||
+	    change_begin(&ch, c->interface, false) == -1)
 		return 1;
 	/* The session may come through the mesh, and end with it. */
 	(void)signal(SIGHUP, SIG_IGN);

@@ -33,7 +33,7 @@ check_and_apply(struct change *ch, const struct settings *edits)
 	if (!ch->daemon.is_running) {
 		fprintf(stderr,
 		    "saved in %s; `wesher up%s` starts the daemon\n",
-		    ch->on_disk.path, interface_option(&ch->conf));
+		    ch->on_disk.path, interface_option(ch->conf.interface));
 		return CHANGE_DONE;
 	}
 	if (ch->conf.no_etc_hosts && instance_is_pending(&ch->daemon,
@@ -125,9 +125,9 @@ choose_interface(struct conf *c, const struct options *o)
 }
 
 const char *
-interface_option(const struct conf *c)
+interface_option(const char *interface)
 {
-	return value_eq(c->interface, DEF_INTERFACE)
+	return value_eq(interface, DEF_INTERFACE)
 		   ? ""
-		   : pool_printf(" --interface %s", c->interface);
+		   : pool_printf(" --interface %s", interface);
 }

@@ -80,6 +80,24 @@ choose_relay_ports(void)
 	return pool_printf("%u-%u", at.port, at.port + RELAY_PORT_COUNT - 1);
 }
 
+/* A name or an administrator's key of earlier settings must not beat the invitation. */
+static void
+drop_contradicted(struct change *ch, struct settings *edits, enum opt_id id)
+{
+	const char *old = sources_value(&ch->options.sources, id);
+	char text[INVITATION_MAX];
+	struct conf inv;
+
+	strlcpy(text, ch->options.next.invitation, sizeof(text));
+	if (invitation_read(text, &inv) == 0 && edits->value[id] == NULL &&
+	    invitation_contradicts(ch->conf.interface, &inv, id, old)) {
+		log_warnx("the invitation overrides the setting `%s %s`",
+		    opts[id].name, old);
+		edits->value[id] = "";
+	}
+	sodium_memzero(&inv, sizeof(inv));
+}
+
 static void
 add_implied_edits(
     struct change *ch, const struct options *o, struct settings *edits)
@@ -91,6 +109,10 @@ add_implied_edits(
 	if (ch->has_next && next_start_has_secret(&ch->options.next))
 		edits->value[O_CLUSTER_KEY] = edits->value[O_CLUSTER_KEY_FILE] =
 		    edits->value[O_INVITATION_FILE] = "";
+	if (o->invitation_file != NULL) {
+		drop_contradicted(ch, edits, O_HOSTNAME);
+		drop_contradicted(ch, edits, O_ADMIN_KEY);
+	}
 	if (!o->new_mesh)
 		return;
 	edits->value[O_JOIN] = "";
@@ -98,6 +120,15 @@ add_implied_edits(
 	    sources_value(s, O_RELAY) == NULL &&
 	    config_why_read_only(&s->file) == NULL)
 		edits->value[O_RELAY] = choose_relay_ports();
+}
+
+/* A bare `wesher` founds such a mesh, also for somebody who only wanted to see the help. */
+static bool
+is_unused_mesh(struct change *ch, unsigned saved)
+{
+	return (saved & SAVED_IS_UNUSED) &&
+	       !saved_admins_exist(ch->conf.interface) &&
+	       !(health_get(ch) & HEALTH_JOINED);
 }
 
 static int
@@ -108,7 +139,7 @@ check_mesh(struct change *ch, const struct options *o)
 	const bool has_mesh = ch->daemon.is_running ||
 			      ((saved & SAVED_EXISTS) && !c->init);
 
-	if (o->new_mesh && has_mesh)
+	if (o->new_mesh && has_mesh && !is_unused_mesh(ch, saved))
 		return refuse(
 		    "--new-mesh: this host is already in a mesh; to discard "
 		    "that one, run `wesher down`, and add --init");
@@ -192,7 +223,7 @@ finish_new_mesh(struct change *ch)
 	if (c->relay.first != 0)
 		printf(", %u-%u", c->relay.first, c->relay.last);
 	printf("\nthen add each host with: wesher invite NAME%s\n",
-	    interface_option(c));
+	    interface_option(c->interface));
 	return CHANGE_DONE;
 }
 

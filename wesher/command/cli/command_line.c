@@ -123,7 +123,7 @@ continues_topic(const struct options *o, const char *arg)
 	if (o->command->run != help_main)
 		return false;
 	topic = command_topic(o->operand);
-	return topic->has_tasks && topic->operand.check(arg) != NULL;
+	return topic->tasks != NULL && topic->operand.check(arg) != NULL;
 }
 
 static int
@@ -372,11 +372,19 @@ check_combinations(struct parser *p)
 	if (o->ticket != NULL && o->operand != NULL)
 		return fail(p,
 		    "--ticket cannot be used with a NAME; put a * in quotes");
-	if (o->given[O_EXPIRES] && o->ticket == NULL)
-		return fail(p, "--expires can only be used with --ticket");
-	if (o->keep &&
-	    (o->command->run == expel_main ? o->ticket : o->end_ticket) == NULL)
+	if (o->given[O_EXPIRES] && o->ticket == NULL && o->operand == NULL)
+		return fail(
+		    p, "--expires can only be used with a NAME or --ticket");
+	if (o->keep && o->command->run == expel_main && o->ticket == NULL)
 		return fail(p, "--keep can only be used to end a ticket");
+	if (o->keep && o->command->run != expel_main && o->end_ticket == NULL &&
+	    o->operand == NULL)
+		return fail(p,
+		    "--keep can only be used with a NAME, or to end a ticket");
+	if (o->operand != NULL &&
+	    o->keep + o->replace + o->given[O_EXPIRES] > 1)
+		return fail(
+		    p, "give only one of --expires, --keep and --replace");
 	return 0;
 }
 

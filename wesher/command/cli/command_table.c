@@ -13,7 +13,6 @@
 #include "wesher/shared/formats/formats.h"
 #include "wesher/shared/lib/lib.h"
 
-#define OPTIONS(...)   ((const enum opt_id[]){__VA_ARGS__, NOPTS})
 #define CLIENT_OPTIONS O_INTERFACE, O_USER
 #define ADMIN_OPTIONS  O_ADMIN_FILE, O_PASSPHRASE_FILE
 
@@ -121,7 +120,7 @@ const struct command commands[] = {
 	    "not joined yet.",
 	.example = "wesher up --invitation-file -"},
     {.name = "down", .group = "Run", .run = down_main, .root = true,
-	.options = OPTIONS(O_INTERFACE),
+	.options = OPTIONS(O_INTERFACE, O_YES),
 	.summary = "leave the mesh until the next wesher up",
 	.description = "Leave the mesh as wesher leave does, and disable the "
 	    "systemd unit. Keys and settings stay.",
@@ -135,7 +134,7 @@ const struct command commands[] = {
 	.example = "wesher --cluster-key-file /etc/wesher/cluster-key --join "
 	    "host1"},
     {.name = "leave", .group = "Run", .run = leave_main, .root = true,
-	.options = OPTIONS(O_INTERFACE, O_NO_ETC_HOSTS, O_PRIV),
+	.options = OPTIONS(O_INTERFACE, O_NO_ETC_HOSTS, O_PRIV, O_YES),
 	.summary = "leave the mesh and stop the daemon",
 	.description = "Leave the mesh, stop the daemon, and remove its "
 	    "interface, routes and /etc/hosts entries. If no daemon runs, "
@@ -237,19 +236,20 @@ const struct command commands[] = {
 	    "becomes free.",
 	.example = "wesher forget host3"},
     {.name = "device", .group = "Change", .run = device_main, .root = true,
-	.has_tasks = true,
+	.tasks =
+	    "  add NAME     print a configuration, and on a terminal its QR code\n"
+	    "  remove NAME  delete the device\n",
 	.operand = {"TASK", false, operand_device_task, "add or remove",
 	    DEVICE_TASKS},
 	.second = {"NAME", false, operand_device,
 	    "a host name of up to 64 letters, digits and hyphens that is not "
 	    "reserved, as localhost is", NULL},
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_FULL_TUNNEL,
-	    O_ENDPOINT),
+	    O_ENDPOINT, O_REPLACE),
 	.summary = "add or remove a phone with plain WireGuard",
-	.description = "The TASK add prints a configuration for wg-quick or the "
-	    "WireGuard app, and on a terminal its QR code. The device then reaches "
-	    "the mesh through this host, which becomes its gateway. remove "
-	    "deletes the device.",
+	.description = "A device reaches the mesh through this host, which "
+	    "becomes its gateway. With --replace, add moves a device here from a "
+	    "different gateway, or gives it a new key.",
 	.example = "wesher device add phone"},
     {.name = "log-level", .group = "Change", .run = control_main, .root = true,
 	.operand = {"LEVEL", false, operand_level, VALUE_LEVEL, VALUES_LEVELS},
@@ -267,32 +267,37 @@ const struct command commands[] = {
 	    "--generate.",
 	.example = "wesher key --rotate"},
 
-    {.name = "admin", .group = "Admit", .run = admin_main, .has_tasks = true,
+    {.name = "admin", .group = "Admit", .run = admin_main,
+	.tasks =
+	    "  new         make a key, and print its public key for --admin-key\n"
+	    "  show        print the public key\n"
+	    "  passphrase  change the passphrase\n"
+	    "  replace     give the running mesh a new key\n"
+	    "  upgrade     end version 1 signatures\n",
 	.operand = {"TASK", false, operand_admin_task,
 	    "new, show, passphrase, replace or upgrade", ADMIN_TASKS},
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_NEW_ADMIN_FILE,
 	    O_NEW_PASSPHRASE_FILE),
 	.summary = "make or replace the administrator's key",
-	.description = "The TASK new makes a key that admits members, and prints "
-	    "its public key for --admin-key. show prints that again, and "
-	    "passphrase changes the passphrase. On a member, replace gives the "
-	    "running mesh a new key, and upgrade ends version 1 "
-	    "signatures.",
+	.description = "The administrator's key signs admissions, expulsions "
+	    "and access rules. Run replace and upgrade on a member.",
 	.example = "wesher admin new --admin-file admin.key"},
     {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a host name", NULL},
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_REPLACE, O_TICKET,
-	    O_EXPIRES, O_JOIN),
+	    O_EXPIRES, O_KEEP, O_JOIN),
 	.summary = "invite and admit a new host, or make a ticket",
 	.description = "Print an invitation for the host NAME, wait until that "
 	    "host starts with it (wesher up --invitation-file -), and admit it. The "
-	    "invitation is valid once, while this command runs. With --ticket in "
+	    "invitation is valid once, while this command runs. With --expires, "
+	    "exit at once: the host can join later, and --keep then signs its "
+	    "admission. With --ticket in "
 	    "place of NAME, print an invitation for many hosts, and exit.",
 	.example = "wesher invite host2"},
     {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a member's name",
 	    VALUES_MEMBERS},
-	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_TICKET, O_KEEP),
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_TICKET, O_KEEP, O_YES),
 	.summary = "revoke the admission of a member, or a ticket",
 	.description = "Revoke the admission of a member, and wait until the others "
 	    "have removed their tunnels to it and have a new cluster key. With "
@@ -324,18 +329,22 @@ const struct command commands[] = {
 	    "give them to the daemon. Of several admissions it takes that of this "
 	    "host.",
 	.example = "wesher admitted < host2.admission"},
-    {.name = "rules", .group = "Admit", .run = rules_main, .has_tasks = true,
-	.has_words = true,
+    {.name = "rules", .group = "Admit", .run = rules_main, .has_words = true,
+	.tasks =
+	    "  check FILE  compile the rules, and run their tests\n"
+	    "  apply FILE  also sign them, and give them to all members\n"
+	    "  sign FILE   sign them on any machine, and print them for load\n"
+	    "  load        read signed rules from standard input on a member\n"
+	    "  show        print the rules in force\n"
+	    "  explain from A to B tcp|udp PORT\n"
+	    "              say which line lets a packet pass\n",
 	.operand = {"TASK", false, operand_rules_task,
 	    "check, apply, sign, load, show or explain", RULES_TASKS},
 	.second = {"FILE", true, NULL, NULL, VALUES_FILES},
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_MESH),
 	.summary = "say who may reach which ports",
-	.description = "The TASK check compiles FILE and runs its tests; see "
-	    "wesher-rules(7). apply also signs it and gives it to all members. sign "
-	    "prints it for load, which reads standard input on any member. show "
-	    "prints the rules in force, and explain from A to B tcp|udp PORT says "
-	    "which line lets a packet pass.",
+	.description = "Access rules say which members may reach which ports; "
+	    "see wesher-rules(7). The administrator's key signs them.",
 	.example = "wesher rules apply mesh.rules"},
 
     {.name = "help", .group = "Help", .run = help_main,
@@ -390,8 +399,8 @@ command_topic(const char *name)
 	return command_find(strcmp(name, "daemon") == 0 ? "agent" : name);
 }
 
-static bool
-is_listed(const enum opt_id *list, enum opt_id id)
+bool
+option_is_listed(const enum opt_id *list, enum opt_id id)
 {
 	if (list == NULL)
 		return id >= O_CLUSTER_KEY;
@@ -403,7 +412,7 @@ is_listed(const enum opt_id *list, enum opt_id id)
 bool
 command_shows(const struct command *cmd, enum opt_id id)
 {
-	return id == O_HELP || is_listed(cmd->options, id) ||
+	return id == O_HELP || option_is_listed(cmd->options, id) ||
 	       (cmd->edits_settings && opt_is_setting(id));
 }
 
@@ -411,7 +420,8 @@ bool
 command_accepts(const struct command *cmd, enum opt_id id)
 {
 	return command_shows(cmd, id) ||
-	       is_listed(OPTIONS(CLIENT_OPTIONS, O_LOG_LEVEL, O_DEBUG), id);
+	       option_is_listed(
+		   OPTIONS(CLIENT_OPTIONS, O_LOG_LEVEL, O_DEBUG, O_YES), id);
 }
 
 /* The daemon checks the uid itself; this check only gives the better error message. */
@@ -443,6 +453,8 @@ command_run(struct conf *c, const struct options *o)
 {
 	const struct command *cmd = o->command;
 
+	if (o->yes)
+		prompt_disable();
 	if (o->version)
 		return version_main(c, o);
 	if (o->help)

@@ -193,7 +193,7 @@ struct launch {
 	const char *watchdog; /* WATCHDOG_USEC, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
 	struct launch_access access;
-	bool has_own_name; /* --hostname was given */
+	bool has_own_name; /* as in struct conf */
 	/* The remaining fields are those of struct exec_params. */
 	const char *config_file, *staged_file;
 	ready_hook *on_locked, *on_ready;

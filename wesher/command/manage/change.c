@@ -271,7 +271,13 @@ refuse_fixed(const struct change *ch, enum opt_id id)
 	const char *was = running_value(&ch->daemon, id),
 		   *next = opt_format(id, &ch->conf);
 
-	if (id == O_HOSTNAME && !ch->options.given[id] && was != NULL)
+	if (id == O_HOSTNAME && value_eq(next, ch->conf.invitation.name))
+		log_errorx(
+		    "the invitation is for %s, but this host is a member "
+		    "under a different name; to rename it, run `wesher down` "
+		    "first",
+		    next);
+	else if (id == O_HOSTNAME && !ch->options.given[id] && was != NULL)
 		log_errorx(
 		    "a restart would rename this member from %s to %s; keep "
 		    "its name with "

@@ -266,8 +266,9 @@ health_print_ticket_names(struct change *ch)
 enum change_result
 health_await_join(struct change *ch)
 {
+	const struct record *ticket = &ch->conf.invitation.ticket;
 	const unsigned health = poll_health(ch, HEALTH_JOINED, JOIN_WAIT,
-	    ch->conf.invitation.ticket.sig.kind == RECORD_TICKET);
+	    ticket->sig.kind == RECORD_TICKET && !ticket_is_single_use(ticket));
 
 	if (health & HEALTH_ALONE)
 		return CHANGE_DONE;

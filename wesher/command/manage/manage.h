@@ -63,6 +63,11 @@ bool instance_is_pending(
 /* Send the signal if a daemon runs, and wait until it has ended. Returns 0 or -1. */
 int instance_end(const char *interface, int signal);
 
+/* login.c */
+
+/* Does this process belong to an ssh session that comes through the interface? */
+bool login_uses_mesh(const char *interface);
+
 /* start.c */
 
 /* What `wesher -n` checks beyond options_resolve(). Returns 0 or -1. */
@@ -82,6 +87,7 @@ void preflight(const struct conf *next, const struct options *o);
 #define SAVED_HAS_MEMBERS 0x02
 #define SAVED_HAS_KEY	  0x04 /* It knows a cluster key of c. */
 #define SAVED_HAS_SEED	  0x08 /* It has the identity from c's invitation. */
+#define SAVED_IS_UNUSED	  0x10 /* It has no member and no device. */
 
 /* Returns these bits about the state file. A child reads it, after wiping `secrets`. */
 unsigned

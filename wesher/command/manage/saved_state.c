@@ -41,6 +41,7 @@ read_state(void *arg)
 		has_key |= is_known_cluster_key(&s, q->keys[i]);
 	return SAVED_EXISTS | (s.nnodes > 0 ? SAVED_HAS_MEMBERS : 0) |
 	       (has_key ? SAVED_HAS_KEY : 0) |
+	       (s.nnodes + s.devices.n == 0 ? SAVED_IS_UNUSED : 0) |
 	       (memcmp(s.signing_seed, q->seed, sizeof(q->seed)) == 0
 		       ? SAVED_HAS_SEED
 		       : 0);

@@ -56,7 +56,7 @@ invitation_to_json(const struct conf *c)
 	for (i = 0; i < c->njoin; i++)
 		json_array_append_new(join, json_string(c->join[i]));
 	/* clang-format off */
-	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*}",
+	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 	    "key", c->nkeys > 0 ? base64_to_json(c->keys[0], CLUSTER_KEY_LEN) : NULL,
 	    "admins", admins_str(&c->admins, admins),
 	    "join", join,
@@ -70,7 +70,8 @@ invitation_to_json(const struct conf *c)
 	    "port", port_to_json(c->cluster_port),
 	    "wgport", port_to_json(c->wireguard_port),
 	    "rules", c->required_rules != 0 ? json_integer(c->required_rules) : NULL,
-	    "static", c->allow_static ? json_true() : NULL);
+	    "static", c->allow_static ? json_true() : NULL,
+	    "first", inv->has_first_admins ? json_true() : NULL);
 	/* clang-format on */
 }
 
@@ -180,6 +181,7 @@ invitation_from_json(const json_t *doc, struct conf *c)
 	c->required_rules = (uint32_t)json_integer_value(
 	    json_object_get(doc, "rules"));
 	(void)get_name(doc, "name", inv->name);
+	inv->has_first_admins = json_is_true(json_object_get(doc, "first"));
 	inv->is_set = true;
 	return (has_mesh || c->nkeys > 0) && admins != NULL &&
 	       admins_parse(admins, &c->admins) &&
@@ -226,7 +228,8 @@ decode(const char *body, struct conf *c)
 	return ok;
 }
 
-/* Put the better of two invitations into c. Only tickets of one mesh have an order. */
+/* Put the better of two invitations into c. Only tickets for many hosts of one
+ * mesh have an order. */
 static bool
 choose(struct conf *c, const struct conf *other)
 {
@@ -237,6 +240,7 @@ choose(struct conf *c, const struct conf *other)
 		INVITE_SECRET_LEN) == 0)
 		return true;
 	if (a->sig.kind != RECORD_TICKET || b->sig.kind != RECORD_TICKET ||
+	    ticket_is_single_use(a) || ticket_is_single_use(b) ||
 	    memcmp(c->mesh, other->mesh, MESH_ID_LEN) != 0)
 		return false;
 	/* The number of a ticket is the time at which it expires. */

@@ -130,14 +130,15 @@ value_ports(const char *s, uint16_t *first, uint16_t *last)
 	return 0;
 }
 
-/* A duration of at most max seconds, with or without a unit: 90, 90s, 10m, 1h, 3d. */
+/* A duration of at most max seconds, with or without a unit: 90, 90s, 10m, 1h, 3d, 2w. */
 static int
 value_seconds(const char *s, uint32_t max, uint32_t *out)
 {
 	static const struct {
 		char suffix;
 		uint32_t seconds;
-	} units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
+	} units[] = {
+	    {'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}, {'w', 7 * 86400}};
 	uint32_t unit_seconds = 1, n;
 	size_t i, len = strlen(s);
 	char digits[16];
@@ -353,7 +354,7 @@ set_signing_option(enum opt_id id, const char *s, struct options *o)
 	case O_EXPIRES:
 		/* A unit is required, since a bare 30 more likely means days than
 		 * seconds. */
-		return strpbrk(s, "smhd") != NULL &&
+		return strpbrk(s, "smhdw") != NULL &&
 		       value_seconds(s, 3650 * 86400, &o->expires) == 0 &&
 		       o->expires > 0;
 	case O_EXPEL:

@@ -53,6 +53,7 @@ enum opt_id {
 	O_PASSPHRASE_FILE,
 	O_NEW_ADMIN_FILE,
 	O_NEW_PASSPHRASE_FILE,
+	O_YES,
 	O_NEW_MESH,
 	O_CLUSTER_KEY, /* The daemon's options start here. */
 	O_CLUSTER_KEY_FILE,
@@ -161,6 +162,7 @@ struct options {
 	unsigned nwords;
 	char warn[OPT_WARN_MAX][OPT_LINE]; /* logged when the daemon starts */
 	unsigned nwarn;
+	bool yes;
 
 	/* For a start. Parsing has already read all files but rules_file. */
 	const char *key_file, *psk_file, *invitation_file, *rules_file;
@@ -478,6 +480,9 @@ int invitation_apply(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
 /* Read an invitation into text, without what surrounds it. Returns NULL, or a message. */
 const char *invitation_fetch(const char *file, char text[INVITATION_MAX]);
+/* Does this value of --hostname or --admin-key contradict the invitation? */
+bool invitation_contradicts(const char *interface, const struct conf *inv,
+    enum opt_id id, const char *value);
 /* Save the settings of an invitation, or discard the saved settings with --init. */
 void saved_invitation_update(const struct conf *c, const struct options *o);
 
@@ -508,6 +513,8 @@ void saved_key_file_update(const struct conf *c, const struct options *o);
 
 /* saved_names.c */
 
+/* Get the name of the last start. Returns true if an administrator has signed it. */
+bool saved_names_get_signed(const char *interface, char name[NAME_MAX_LEN + 1]);
 /* Before a start and after saved_admins_update(), note this host's name. Returns true if the
  * host had that name before, and has got its WireGuard key of that time back. */
 bool saved_names_update(const struct conf *c, const struct options *o);
@@ -571,6 +578,20 @@ bool service_is_unit(char *const *envp);
  * withhold some. Returns 0, or -1 with a message in err. */
 int service_check_capabilities(const struct conf *c, const struct runas *as,
     char *const *envp, char *err, size_t errlen);
+
+/* prompt.c */
+
+#define PROMPT_TIMEOUT 60 /* seconds */
+
+/* For --yes: ask no question, and ask for no passphrase a second time. */
+void prompt_disable(void);
+bool prompt_is_enabled(void);
+/* Is somebody at a terminal who may be asked? */
+bool prompt_can_ask(void);
+/* Returns false if nothing is typed within PROMPT_TIMEOUT. */
+bool prompt_await_input(int fd);
+/* Returns true for the answer yes, and otherwise logs an error. */
+bool prompt_confirm(const char *question);
 
 /* text_file.c */
 

@@ -5,7 +5,8 @@
  *	FINGERPRINT OVERLAY-NET CLUSTER-PORT WIREGUARD-PORT ALLOW-STATIC HOST-NAME
  *
  * The fingerprint is a hash of the secret, and tells a new invitation from one that
- * stays in the options.
+ * stays in the options. NAMED_MARK follows it if the invitation has chosen the name;
+ * earlier releases cut that off.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -16,8 +17,10 @@
 #include <sodium.h>
 
 #include "wesher/command/options/options_int.h"
+#include "wesher/shared/lib/lib.h"
 
 #define INVITED_SUFFIX ".invited"
+#define NAMED_MARK     ",named"
 #define TEXT_SIZE      512
 /* A mail or a ticket system may have a long text around the invitation. */
 #define FILE_MAX ((size_t)8 * INVITATION_MAX)
@@ -25,6 +28,7 @@
 struct invited_file {
 	char fingerprint[FINGERPRINT_TEXT];
 	char name[NAME_MAX_LEN + 1];
+	bool is_named;
 	struct mesh_settings mesh_settings;
 };
 
@@ -39,6 +43,7 @@ parse(char *text, struct invited_file *s)
 		if ((field[i] = strsep(&text, " ")) == NULL || text == NULL)
 			return false;
 	strlcpy(s->fingerprint, field[0], sizeof(s->fingerprint));
+	s->is_named = strstr(field[0], NAMED_MARK) != NULL;
 	(void)value_overlay(field[1], &s->mesh_settings.overlay);
 	s->mesh_settings.cluster_port = (uint16_t)strtonum(
 	    field[2], 1, UINT16_MAX, NULL);
@@ -67,8 +72,9 @@ saved_invitation_update(const struct conf *c, const struct options *o)
 	char text[TEXT_SIZE] = "", net[IPNET_STRLEN];
 
 	if (c->invitation.is_set)
-		snprintf(text, sizeof(text), "%s %s %u %u %d %s\n",
+		snprintf(text, sizeof(text), "%s%s %s %u %u %d %s\n",
 		    o->fingerprint,
+		    value_eq(c->invitation.name, c->hostname) ? NAMED_MARK : "",
 		    s->overlay.ip.len != 0 ? ipnet_str(&s->overlay, net) : "-",
 		    s->cluster_port, s->wireguard_port, s->allow_static,
 		    c->hostname);
@@ -89,6 +95,65 @@ apply_settings(
 		c->wireguard_port = s->wireguard_port;
 	if (!o->given[O_ALLOW_STATIC])
 		c->allow_static = s->allow_static;
+}
+
+/* Members refuse a host that calls itself otherwise only with --admission require. */
+static bool
+requires_admission(const struct conf *c, const struct options *o)
+{
+	struct conf next = {.admission = c->admission};
+
+	strlcpy(next.interface, c->interface, sizeof(next.interface));
+	saved_admins_predict(&next, o->given[O_ADMISSION]);
+	return next.admission == ADMISSION_REQUIRE;
+}
+
+/*
+ * Without --hostname, a host has the name in a new invitation, or else the one that the
+ * administrator has chosen before. The kernel names the other hosts, and those that a
+ * ticket for many hosts covers, since these may be copies of one disk.
+ */
+static void
+choose_name(
+    struct conf *c, const struct options *o, const struct invited_file *s)
+{
+	const struct conf_invitation *i = &c->invitation;
+	const bool is_invited = i->is_new && i->name[0] != '\0';
+	char name[NAME_MAX_LEN + 1];
+
+	if (c->has_own_name ||
+	    (i->name[0] == '\0' && ticket_covers(i->ticket.name, c->hostname)))
+		return;
+	if (is_invited)
+		strlcpy(name, i->name, sizeof(name));
+	else if (c->init || !requires_admission(c, o) ||
+		 !saved_names_get_signed(c->interface, name))
+		strlcpy(name, s->is_named ? s->name : "", sizeof(name));
+	if (name[0] == '\0')
+		return;
+	strlcpy(c->hostname, name, sizeof(c->hostname));
+	c->has_own_name = true;
+	c->has_saved_name = !is_invited;
+}
+
+bool
+invitation_contradicts(const char *interface, const struct conf *inv,
+    enum opt_id id, const char *value)
+{
+	const struct ledger *l = saved_ledger(interface);
+	struct admins given;
+
+	if (id == O_HOSTNAME)
+		return value != NULL && inv->invitation.name[0] != '\0' &&
+		       !value_eq(value, inv->invitation.name);
+	if (value == NULL || !admins_parse(value, &given))
+		return false;
+	if (l != NULL)
+		ledger_update_admins(l, &given);
+	while (given.n > 0)
+		if (admins_have(&inv->admins, given.key[--given.n]))
+			return false;
+	return true;
 }
 
 /* On a terminal, the lines of a wrapped invitation may be pasted one by one. */
@@ -143,6 +208,17 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	    o->fingerprint, sizeof(o->fingerprint), hash, sizeof(hash));
 	c->invitation = inv->invitation;
 	c->invitation.is_new = strcmp(s->fingerprint, o->fingerprint) != 0;
+	if (c->invitation.is_new &&
+	    invitation_contradicts(c->interface, inv, O_ADMIN_KEY,
+		sources_value(&o->sources, O_ADMIN_KEY))) {
+		if (inv->invitation.has_first_admins)
+			return "it names a different administrator than "
+			       "--admin-key; remove that setting";
+		options_warn(o,
+		    "--admin-key has none of the invitation's keys; "
+		    "remove it, unless one key has replaced the other");
+	}
+	choose_name(c, o, s);
 	/* A disk image may contain the key of a first start, made when the package was
 	 * installed. */
 	o->is_clone = s->name[0] != '\0'
@@ -265,6 +341,8 @@ invitation_apply(struct conf *c, struct options *o, char *const *envp,
 		    err, errlen, "the invitation of `wesher up`: %s", error);
 		return -1;
 	}
+	if (!c->invitation.is_set)
+		choose_name(c, o, &s);
 	apply_settings(c, o, &o->invited);
 	return 0;
 }

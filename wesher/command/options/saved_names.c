@@ -86,6 +86,20 @@ plan(struct names *n, const struct conf *c, const struct options *o, char *old)
 }
 
 bool
+saved_names_get_signed(const char *interface, char name[NAME_MAX_LEN + 1])
+{
+	char *saved = root_file_load(interface, NAMES_SUFFIX, TEXT_SIZE);
+	const struct signers s = saved_admins_signers(interface);
+
+	if (saved == NULL)
+		return false;
+	snprintf(
+	    name, NAME_MAX_LEN + 1, "%.*s", (int)strcspn(saved, "\n"), saved);
+	freezero(saved, strlen(saved));
+	return ledger_number(s.ledger, &s.present, name) != 0;
+}
+
+bool
 saved_names_update(const struct conf *c, const struct options *o)
 {
 	char *saved = root_file_load(c->interface, NAMES_SUFFIX, TEXT_SIZE);

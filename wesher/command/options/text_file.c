@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -29,9 +30,14 @@ paste_has_ended(
 	struct pollfd more = {.fd = fd, .events = POLLIN};
 
 	buf[len] = '\0';
-	return buf[len - 1] == '\n' && poll(&more, 1, PASTE_PAUSE_MS) == 0 &&
-	       (is_incomplete == NULL || (len > 1 && buf[len - 2] == '\n') ||
-		   !is_incomplete(buf));
+	if (buf[len - 1] != '\n' || poll(&more, 1, PASTE_PAUSE_MS) != 0)
+		return false;
+	if (is_incomplete == NULL || (len > 1 && buf[len - 2] == '\n') ||
+	    !is_incomplete(buf))
+		return true;
+	fputs("that is incomplete: paste the rest, or press Enter to give up\n",
+	    stderr);
+	return !prompt_await_input(fd);
 }
 
 ssize_t

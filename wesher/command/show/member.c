@@ -138,6 +138,7 @@ print_member(FILE *out, const json_t *doc, const json_t *m)
 		fprintf(out, "  %-14s  version %lld\n", "access rules",
 		    reply_number(m, "rules_version"));
 	print_program(out, m);
+	print_json_field(out, "release", m, "release");
 	print_problems(out, doc, m);
 	print_outage(out, member_outage(m));
 }

@@ -10,7 +10,8 @@
 #include "wesher/command/client/client.h"
 #include "wesher/command/show/show_int.h"
 
-#define LINE_WIDTH 80 /* columns */
+#define LINE_WIDTH	   80 /* columns */
+#define RELEASES_SHOWN_MAX 4
 
 /* Append an item to a comma-separated list, and wrap the line at 80 columns. *col is
  * the current column. */
@@ -204,12 +205,44 @@ print_details(FILE *out, const json_t *doc)
 	    reply_number(mesh, "left"));
 }
 
+/* Failed members count, since they return with the release that they had. */
+static void
+print_other_releases(FILE *out, const json_t *doc)
+{
+	char name[CELL_SIZE], release[CELL_SIZE];
+	size_t i, col = 0, n = 0;
+	const json_t *m;
+
+	json_array_foreach(json_object_get(doc, "members"), i, m)
+	{
+		if (reply_is(m, "state", "left") ||
+		    !reply_has_text(m, "release") ||
+		    reply_is(m, "release", reply_raw(doc, "release")))
+			continue;
+		if (n++ == 0)
+			col = (size_t)fprintf(out,
+			    "releases are mixed: this host has %s",
+			    reply_text(
+				doc, "release", release, sizeof(release)));
+		if (n <= RELEASES_SHOWN_MAX)
+			append_item(out, &col, "%s has %s",
+			    reply_text(m, "name", name, sizeof(name)),
+			    reply_text(m, "release", release, sizeof(release)));
+	}
+	if (n > RELEASES_SHOWN_MAX)
+		append_item(
+		    out, &col, "and %zu more differ", n - RELEASES_SHOWN_MAX);
+	if (n > 0)
+		fputc('\n', out);
+}
+
 void
 print_summary(FILE *out, const json_t *doc, bool verbose)
 {
 	print_host(out, doc);
 	if (reply_is_true(doc, "userspace"))
 		fputs("WireGuard runs in user space\n", out);
+	print_other_releases(out, doc);
 	print_access(out, doc);
 	print_warnings(out, doc, verbose);
 	if (verbose)

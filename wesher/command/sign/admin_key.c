@@ -149,12 +149,15 @@ int
 admin_key_unlock(struct admin_key *k, const char *option, const char *pass_file)
 {
 	struct passphrase p;
+	unsigned tries = 0;
 	int ret;
 
 	if (k->is_unlocked)
 		return 0;
-	if ((ret = passphrase_get(option, pass_file, &p)) == 0)
-		ret = admin_key_decrypt(k, &p);
+	while ((ret = passphrase_get(option, pass_file, &p)) == 0 &&
+	       (ret = admin_key_decrypt(k, &p)) == -1)
+		if (k->is_unlocked || !passphrase_may_retry(pass_file, ++tries))
+			break;
 	sodium_memzero(&p, sizeof(p));
 	return ret;
 }

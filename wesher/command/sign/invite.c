@@ -3,6 +3,7 @@
 
 #include "common/log.h"
 #include "wesher/command/sign/sign_int.h"
+#include "wesher/shared/lib/lib.h"
 
 /* The members' addresses in an invitation, in addition to those of --join. */
 #define ADDRESSES_MAX 6
@@ -44,13 +45,41 @@ invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t)
 
 int
 invitation_plan_ticket(
-    struct signing_plan *p, const struct options *o, const struct conf *t)
+    struct signing_plan *p, const struct options *o, struct conf *t)
 {
 	uint8_t pub[SIGNING_KEY_LEN], key[TICKET_SECRET_LEN];
 
 	ticket_keys(t->invitation.secret, pub, key);
 	sodium_memzero(key, sizeof(key));
-	return plan_ticket(p, o->ticket, o->expires, pub);
+	if (o->operand == NULL)
+		return plan_ticket(p, o->ticket, o->expires, pub);
+	strlcpy(t->invitation.name, o->operand, sizeof(t->invitation.name));
+	return plan_single_use_ticket(p, o->operand, o->expires, pub);
+}
+
+/* A server in a cloud or at home may know only its private address. */
+static void
+show_addresses(const struct conf *t)
+{
+	char host[CONF_JOINLEN];
+	bool has_public = false;
+	struct ipaddr a;
+	uint16_t port;
+	uint32_t i;
+
+	fputs("the new host will connect to", stderr);
+	for (i = 0; i < t->njoin; i++) {
+		fprintf(stderr, "%s %s", i > 0 ? "," : "", t->join[i]);
+		if (!host_port_parse(t->join[i], host, sizeof(host), &port) ||
+		    ipaddr_parse(host, &a) == -1 || !ipaddr_is_private(&a))
+			has_public = true;
+	}
+	fputc('\n', stderr);
+	if (!has_public)
+		log_warnx(
+		    "only a host in the same private network can use this "
+		    "invitation; for others, repeat the command with --join "
+		    "and a member's public address or DNS name");
 }
 
 int
@@ -64,6 +93,7 @@ invitation_print(const struct conf *t)
 			   "--join has too many hosts");
 		return -1;
 	}
+	show_addresses(t);
 	/* The buffer of stdio is neither locked nor wiped. */
 	(void)setvbuf(stdout, NULL, _IONBF, 0);
 	(void)strlcat(text, "\n", sizeof(text));

@@ -1,6 +1,7 @@
 /* Reads the passphrase of the administrator's key, and wipes every copy of it. */
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,7 +12,8 @@
 #include "common/log.h"
 #include "wesher/command/sign/sign_int.h"
 
-#define FILE_MAX 4096
+#define FILE_MAX  4096
+#define TRIES_MAX 3
 
 static void
 add_variant(struct passphrase *p, const char *s, size_t len)
@@ -129,14 +131,37 @@ read_passphrase_file(
 	return why == NULL ? 0 : -1;
 }
 
+static bool is_retry;
+
+static void
+interrupt_prompt(int signal)
+{
+	(void)signal;
+}
+
+bool
+passphrase_may_retry(const char *file, unsigned tries)
+{
+	return is_retry = file == NULL && prompt_is_enabled() &&
+			  tries < TRIES_MAX;
+}
+
 static int
 prompt_for(const char *option, const char *prompt, char typed[PASSPHRASE_MAX])
 {
-	if (readpassphrase(prompt, typed, PASSPHRASE_MAX, RPP_REQUIRE_TTY) !=
-	    NULL)
+	const struct sigaction on_alarm = {.sa_handler = interrupt_prompt};
+	const char *got;
+
+	(void)sigaction(SIGALRM, &on_alarm, NULL);
+	(void)alarm(is_retry ? PROMPT_TIMEOUT : 0);
+	got = readpassphrase(prompt, typed, PASSPHRASE_MAX, RPP_REQUIRE_TTY);
+	(void)alarm(0);
+	if (got != NULL)
 		return 0;
-	log_errorx(
-	    "there is no terminal to ask for the passphrase; try --%s", option);
+	log_errorx("%s; try --%s",
+	    is_retry ? "no passphrase was typed"
+		     : "there is no terminal to ask for the passphrase",
+	    option);
 	return -1;
 }
 
@@ -159,20 +184,27 @@ int
 passphrase_get_new(const char *option, const char *file, struct passphrase *p)
 {
 	char typed[PASSPHRASE_MAX], again[PASSPHRASE_MAX];
-	const char *why = NULL;
-	int ret;
+	unsigned tries = 0;
+	const char *why;
+	int ret = -1;
 
 	if (file != NULL)
 		return read_passphrase_file(option, file, true, p);
-	if ((ret = prompt_for(option,
-		 "new passphrase of the administrator's key: ", typed)) == 0 &&
-	    (ret = prompt_for(option, "again: ", again)) == 0)
+	do {
+		if (prompt_for(option,
+			"new passphrase of the administrator's key: ", typed) ==
+			-1 ||
+		    prompt_for(option, "again: ", again) == -1)
+			break;
 		why = strcmp(typed, again) != 0
 			  ? "the passphrases differ"
 			  : passphrase_parse(typed, strlen(typed), p);
+		if (why != NULL)
+			log_errorx("%s", why);
+		else
+			ret = 0;
+	} while (ret == -1 && passphrase_may_retry(NULL, ++tries));
 	sodium_memzero(typed, sizeof(typed));
 	sodium_memzero(again, sizeof(again));
-	if (why != NULL)
-		log_errorx("%s", why);
-	return why != NULL ? -1 : ret;
+	return ret;
 }

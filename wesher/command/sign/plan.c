@@ -356,15 +356,15 @@ warn_not_signed(const char *name)
 
 static int
 admit_ticket_host(struct signing_plan *p, const struct record *ticket,
-    const struct snapshot_entry *e)
+    const struct record *presented)
 {
-	struct record claim = e->record;
+	struct record claim = *presented;
 	const struct name_history h = history_of(p, claim.name);
 
 	if (h.last != NULL || h.unverified != NULL ||
 	    name_is_in_ledger(p, claim.name))
 		return 0;
-	if (claim.sig.kind == RECORD_NONE && !e->is_alive)
+	if (claim.sig.kind == RECORD_NONE && !h.is_alive)
 		warn_not_signed(claim.name);
 	memcpy(claim.mesh, ticket->mesh, MESH_ID_LEN);
 	memcpy(claim.sig.signer, ticket->subject.signing, SIGNING_KEY_LEN);
@@ -373,11 +373,22 @@ admit_ticket_host(struct signing_plan *p, const struct record *ticket,
 	return plan_admit(p, claim.name, &claim.subject);
 }
 
+static void
+add_ticket_end(struct signing_plan *p, const struct record *ticket)
+{
+	struct record *r = add_record(p, RECORD_TICKET_END, ticket->name);
+
+	r->subject = ticket->subject;
+	r->sig.number = ticket->sig.number;
+	if (ticket->sig.kind == RECORD_TICKET_END &&
+	    ticket->sig.time >= r->sig.time)
+		r->sig.time = ticket->sig.time + 1;
+}
+
 int
 plan_end_ticket(struct signing_plan *p, const char *which, bool keep)
 {
 	const struct record *ticket = find_ticket(p, which);
-	struct record *r;
 	uint32_t i;
 
 	if (ticket == NULL)
@@ -397,16 +408,76 @@ plan_end_ticket(struct signing_plan *p, const char *which, bool keep)
 		const struct snapshot_entry *e = &p->snapshot->entry[i];
 
 		if (e->is_host && ticket_covers(ticket->name, e->record.name) &&
-		    admit_ticket_host(p, ticket, e) == -1)
+		    admit_ticket_host(p, ticket, &e->record) == -1)
 			return -1;
 	}
-	r = add_record(p, RECORD_TICKET_END, ticket->name);
-	r->subject = ticket->subject;
-	r->sig.number = ticket->sig.number;
-	if (ticket->sig.kind == RECORD_TICKET_END &&
-	    ticket->sig.time >= r->sig.time)
-		r->sig.time = ticket->sig.time + 1;
+	add_ticket_end(p, ticket);
 	return 0;
+}
+
+int
+plan_single_use_ticket(struct signing_plan *p, const char *name,
+    uint32_t seconds, const uint8_t key[SIGNING_KEY_LEN])
+{
+	const struct name_history h = history_of(p, name);
+	char buf[ESCAPED_NAME_SIZE];
+	uint32_t i;
+
+	if (h.last != NULL || h.unverified != NULL || h.claim != NULL ||
+	    name_is_in_ledger(p, name)) {
+		log_errorx(
+		    "--expires: a member has or had the name %s; choose a "
+		    "different one, or invite it without --expires",
+		    escape_name(name, buf));
+		return -1;
+	}
+	if (strlen(name) >= TICKET_PATTERN_SIZE || !ticket_covers(name, name)) {
+		log_errorx(
+		    "--expires: expected a host name of up to 63 letters, "
+		    "digits, hyphens and dots");
+		return -1;
+	}
+	for (i = 0; i < p->snapshot->n; i++) {
+		const struct record *r = &p->snapshot->entry[i].record;
+
+		if (ticket_is_single_use(r) && strcmp(r->name, name) == 0 &&
+		    is_trusted_record(p, r))
+			add_ticket_end(p, r);
+	}
+	if (plan_ticket(p, name, seconds, key) == -1)
+		return -1;
+	p->records[p->nrecords - 1].sig.time = SINGLE_USE_TIME;
+	return 0;
+}
+
+int
+plan_keep_host(struct signing_plan *p, const char *name)
+{
+	const struct name_history h = history_of(p, name);
+	char buf[ESCAPED_NAME_SIZE];
+	uint32_t i;
+
+	for (i = 0; h.claim != NULL && i < p->snapshot->n; i++) {
+		const struct record *r = &p->snapshot->entry[i].record;
+
+		if (r->sig.kind != RECORD_TICKET ||
+		    !ticket_covers(r->name, name) || !is_trusted_record(p, r) ||
+		    ticket_is_ended_in_ledger(p, r))
+			continue;
+		if (admit_ticket_host(p, r, h.claim) == -1)
+			return -1;
+		if (p->nrecords > 0 && ticket_is_single_use(r))
+			add_ticket_end(p, r);
+		if (p->nrecords > 0)
+			return 0;
+	}
+	log_errorx(h.last != NULL || name_is_in_ledger(p, name)
+		       ? "--keep: %s is admitted or expelled already; see "
+			 "`wesher members`"
+		       : "--keep: %s has not joined, or has left; try again "
+			 "when it runs",
+	    escape_name(name, buf));
+	return -1;
 }
 
 /* Add a copy of a record for the current signer. It keeps the time, which says since

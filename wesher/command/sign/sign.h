@@ -150,6 +150,12 @@ plan_admit(struct signing_plan *p, const char *name, const struct identity *id);
 int plan_expel(struct signing_plan *p, const char *name);
 int plan_ticket(struct signing_plan *p, const char *names, uint32_t seconds,
     const uint8_t key[SIGNING_KEY_LEN]);
+/* Add a ticket for one host of this name, and revoke an earlier one. */
+int plan_single_use_ticket(struct signing_plan *p, const char *name,
+    uint32_t seconds, const uint8_t key[SIGNING_KEY_LEN]);
+/* Admit a host that has joined with a ticket, and revoke a single-use ticket. This needs the
+ * snapshot of all names. */
+int plan_keep_host(struct signing_plan *p, const char *name);
 /* Revoke the ticket with this id or pattern. With keep, also admit the hosts that
  * joined with it. */
 int plan_end_ticket(struct signing_plan *p, const char *which, bool keep);
@@ -319,9 +325,10 @@ int records_publish(const struct proxy *p, const struct record *v, size_t n,
  * secret. */
 int
 invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t);
-/* Add the ticket that --ticket and --expires describe to the signing plan. */
+/* Add the ticket for --ticket or NAME, with the lifetime of --expires, to the signing plan. */
 int invitation_plan_ticket(
-    struct signing_plan *p, const struct options *o, const struct conf *t);
+    struct signing_plan *p, const struct options *o, struct conf *t);
+/* Print the invitation, and on standard error the addresses in it. */
 int invitation_print(const struct conf *t);
 
 /* signed_rules.c */

@@ -14,6 +14,8 @@ passphrase_parse(const char *bytes, size_t len, struct passphrase *p);
 /* Read the passphrase from the option's file, or prompt if file is NULL. Returns 0, or
  * -1 after logging the error. The caller wipes p. */
 int passphrase_get(const char *option, const char *file, struct passphrase *p);
+/* May the passphrase be asked for again? If so, later prompts fail without an answer. */
+bool passphrase_may_retry(const char *file, unsigned tries);
 
 /* admin_key.c */
 

@@ -152,9 +152,9 @@ this_host_check_invited_name(struct conf *c)
 		return -1;
 	if (i->name[0] != '\0' && strcmp(i->name, name) != 0) {
 		log_from(i, i->is_new ? LOG_L_ERROR : LOG_L_WARN,
-		    "the invitation is for %s, but this host is %s: add "
-		    "--hostname %s, or get an invitation for this name",
-		    i->name, name, i->name);
+		    "the invitation is for %s, but this host is %s: remove "
+		    "--hostname, or get an invitation for this name",
+		    i->name, name);
 		if (i->is_new)
 			return -1;
 	}

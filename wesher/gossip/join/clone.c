@@ -3,7 +3,11 @@
  * newly signed address at once, so a clone would take its original's tunnels. A host that
  * boots at a new address therefore pings its own name at the saved address, and joins
  * nobody while that ping is answered: wesher-protocol(7), ADDRESS CHANGES.
+ * An original behind NAT cannot be pinged. Its clone is recognized by the new name of the
+ * machine, and waits for --hostname.
  */
+#include <string.h>
+
 #include "common/sys/sys.h"
 #include "wesher/gossip/join/join_int.h"
 
@@ -23,7 +27,17 @@ ping_original(struct join *join, int64_t now, int64_t wait)
 	join->clone_check_at = now + wait;
 }
 
-/* A copied disk brings no tunnels along, and a host behind NAT cannot be pinged. */
+static bool
+is_other_machine(const struct join *join)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	return self_machine_name(join->self, name) &&
+	       strcmp(name, join->self->name) != 0 &&
+	       strcmp(name, join->state->machine) != 0;
+}
+
+/* A copied disk brings no tunnels along. */
 void
 clone_check_start(struct join *join, int64_t now)
 {
@@ -31,13 +45,15 @@ clone_check_start(struct join *join, int64_t now)
 	const struct ipaddr *saved = &join->state->announced;
 
 	if (join->conf->admission != ADMISSION_REQUIRE ||
-	    join->self->adopted.tunnels > 0 ||
-	    join->state->reach == SAVED_REACH_BEHIND_NAT || saved->len == 0 ||
-	    ipaddr_eq(saved, &underlay->announced) ||
-	    local_addr_is_own(&underlay->net, saved) ||
-	    !self_reaches(join->self, saved))
+	    join->self->adopted.tunnels > 0)
 		return;
-	ping_original(join, now, FIRST_ANSWER_TIMEOUT);
+	if (join->state->reach == SAVED_REACH_BEHIND_NAT)
+		join->awaits_hostname = join->conf->has_saved_name &&
+					is_other_machine(join);
+	else if (saved->len != 0 && !ipaddr_eq(saved, &underlay->announced) &&
+		 !local_addr_is_own(&underlay->net, saved) &&
+		 self_reaches(join->self, saved))
+		ping_original(join, now, FIRST_ANSWER_TIMEOUT);
 }
 
 void
@@ -60,5 +76,5 @@ clone_check_tick(struct join *join, int64_t now)
 bool
 clone_is_suspected(const struct join *join)
 {
-	return join->clone_check_at != NEVER;
+	return join->clone_check_at != NEVER || join->awaits_hostname;
 }

@@ -188,6 +188,7 @@ struct join {
 	struct rejoin rejoin;
 	struct reconnect reconnect;
 	int64_t clone_check_at; /* see clone.c; NEVER: the check is over */
+	bool awaits_hostname; /* This run may be a clone, and joins nobody. */
 	int64_t
 	    ask_leaves_at; /* see missed_leaves.c; NEVER: no question is due */
 	struct name_conflicts name_conflicts;

@@ -61,6 +61,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	    .link = m->self.link,
 	    .rules = m->ruleset.own.stamp,
 	    .psk_id = m->conf->psk_id,
+	    .release = {WESHER_VERSION_NUMBERS},
 	    .caps = own_caps(m)};
 	ssize_t n;
 

@@ -83,6 +83,8 @@ restore_tunnels(struct mesh *m, int64_t now)
 static bool
 may_restore(const struct mesh *m)
 {
+	if (m->join.awaits_hostname)
+		return false;
 	/* Behind NAT the port changes first, or the answers would be lost. */
 	if (m->self.wgport != m->addrs.underlay.net.wgport &&
 	    m->self.tunnel_only)

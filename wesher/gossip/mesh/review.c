@@ -142,11 +142,20 @@ review_membership(struct mesh *m)
 static void
 review_host_name(struct mesh *m)
 {
-	char name[NAME_MAX_LEN + 1] = "";
+	const bool keeps_name =
+	    m->conf->has_own_name ||
+	    (m->conf->admission == ADMISSION_REQUIRE &&
+		record_set_name(&m->state.mesh.records, m->self.name) != NULL);
+	char name[NAME_MAX_LEN + 1];
 
-	if (m->conf->has_own_name || m->self.name[0] == '\0' ||
-	    m->self.ops.host_name == NULL ||
-	    m->self.ops.host_name(name, NAME_MAX_LEN) == -1 ||
+	if (m->join.awaits_hostname)
+		problem_report(&m->problems, PROBLEM_WRONG_NAME, m->self.name,
+		    "the machine has a new host name and may be a clone, so it "
+		    "waits; if the original is gone, run `wesher up --hostname "
+		    "%s`",
+		    m->self.name);
+	if (keeps_name || m->self.name[0] == '\0' ||
+	    !self_machine_name(&m->self, name) ||
 	    strcmp(name, m->self.name) == 0)
 		return;
 	problem_report(&m->problems, PROBLEM_RENAMED, m->self.name,

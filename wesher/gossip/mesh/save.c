@@ -96,7 +96,10 @@ write_state(struct mesh *m)
 	/* A clone needs its original's address at the next start too. */
 	if (!clone_is_suspected(&m->join))
 		kept_addr_save(&m->addrs);
-	nat_detect_save(&m->nat);
+	if (!m->join.awaits_hostname) {
+		nat_detect_save(&m->nat);
+		(void)self_machine_name(&m->self, m->state.machine);
+	}
 	m->state.incarnation = swim_incarnation(m->self.swim);
 	nodes = list_online_members(m, &n);
 	saves_online = n > 0 && (m->join.reconnect.missing_failed ||

@@ -178,6 +178,9 @@ put_extension(uint8_t *out, const struct meta *m)
 	}
 	if (m->psk_id != 0)
 		p = put_number_item(p, X_PSK, m->psk_id, 4);
+	if (m->release[0] != 0)
+		p = put_bytes_item(
+		    p, X_RELEASE, m->release, sizeof(m->release));
 	return put_field(out, m->has_pubkey ? 1 : 2, b, (size_t)(p - b));
 }
 

@@ -259,7 +259,8 @@ enum x_type {
 	X_RECORD,
 	X_OFFER,
 	X_RULES,
-	X_PSK
+	X_PSK,
+	X_RELEASE
 };
 
 #endif

@@ -467,7 +467,7 @@ put_admission(const struct trust *trust, FILE *out)
 	for (i = 0; trust->admins.n > 0 && i < s->n; i++) {
 		const struct record *r = s->v[i];
 
-		if (r->sig.kind != RECORD_TICKET)
+		if (r->sig.kind != RECORD_TICKET || ticket_is_single_use(r))
 			continue;
 		ticket_id_str(ticket_id(r->subject.signing), id);
 		prom_count(out, expiry,

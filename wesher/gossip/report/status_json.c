@@ -41,6 +41,13 @@ dialect_name(const struct peer_view *v)
 }
 
 static json_t *
+release_json(const uint8_t n[3])
+{
+	return n[0] == 0 ? json_string("1.1 or earlier")
+			 : json_sprintf("%u.%u.%u", n[0], n[1], n[2]);
+}
+
+static json_t *
 conflict_or_null(const struct mesh *m, const struct member *mb)
 {
 	const struct name_conflict *c = name_conflict_find(&m->join, mb);
@@ -167,7 +174,7 @@ member_json(const struct mesh *m, const struct member *mb)
 	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
 	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "
-	    "so so sb sb so so sb sb sb}",
+	    "so so sb sb so so sb sb sb so}",
 	    "name", json_text(mb->name),
 	    "state", member_state_name(mb->state),
 	    "since", (json_int_t)((m->self.now - mb->since) / US_PER_S),
@@ -194,7 +201,8 @@ member_json(const struct mesh *m, const struct member *mb)
 		v.meta.caps & META_RULES ? json_integer(v.meta.rules.version) : json_null(),
 	    "rules_file", (v.meta.caps & META_LOCAL_RULES) != 0,
 	    "rules_closed", (v.meta.caps & META_DEFAULT_DENY) != 0,
-	    "psk", v.why == PEER_OK && v.has_psk && v.meta.psk_id == m->conf->psk_id);
+	    "psk", v.why == PEER_OK && v.has_psk && v.meta.psk_id == m->conf->psk_id,
+	    "release", v.meta.has_ext ? release_json(v.meta.release) : json_null());
 	/* clang-format on */
 }
 
@@ -483,6 +491,8 @@ write_host(FILE *out, struct mesh *m)
 	/* clang-format on */
 	ok = json_object_set_new(
 		 doc, "userspace", json_boolean(m->self.userspace)) == 0 &&
+	     json_object_set_new(doc, "release",
+		 release_json((uint8_t[3]){WESHER_VERSION_NUMBERS})) == 0 &&
 	     json_object_set_new(doc, "drops", report_drops(m)) == 0 &&
 	     json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 	json_decref(doc);

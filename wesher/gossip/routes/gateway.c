@@ -15,6 +15,8 @@
 
 /* With this word, the command says that it is about to turn --gateway on. */
 #define FIRST_DEVICE "first "
+/* With this one, it is about to sign the name for a new key. */
+#define REPLACE_DEVICE "replace "
 
 #define ENDPOINT_POLL_INTERVAL (30 * US_PER_S)
 
@@ -42,24 +44,44 @@ match_host_name(void *arg, const struct known_host *h)
 	s->found |= strcasecmp(h->claim.name, s->name) == 0;
 }
 
-/* A device's admission would replace the admission of an offline host with that name. */
 static bool
 is_host_name(const struct routes *routes, const char *name)
 {
-	const struct record *r = record_set_name(
-	    &routes->state->mesh.records, name);
 	struct host_search s = {name, false};
 
 	admission_each_host(routes->trust, match_host_name, &s);
-	return s.found || (r != NULL && r->sig.kind == RECORD_ADMISSION &&
-			      memcmp(r->subject.signing,
-				  routes->self->id.wireguard, WG_KEY_LEN) != 0);
+	return s.found;
+}
+
+/* Has the administrator signed the device's name for a different key? */
+static bool
+is_replaced(const struct routes *routes, const struct offered_device *id)
+{
+	const struct record *r = record_set_name(
+	    &routes->state->mesh.records, id->name);
+
+	return routes->trust->admins.n > 0 && r != NULL &&
+	       r->sig.kind == RECORD_ADMISSION &&
+	       memcmp(r->subject.wireguard, id->key, WG_KEY_LEN) != 0;
+}
+
+/* A new admission would end that of a forgotten host, or of another gateway's device. */
+static bool
+is_admitted_elsewhere(const struct routes *routes, const char *name)
+{
+	const struct record *r = record_set_name(
+	    &routes->state->mesh.records, name);
+
+	return r != NULL && r->sig.kind == RECORD_ADMISSION &&
+	       memcmp(r->subject.signing, routes->self->id.wireguard,
+		   WG_KEY_LEN) != 0;
 }
 
 static bool
-check_name_is_free(
-    const struct routes *routes, const char *name, char *reply, size_t len)
+check_name_is_free(const struct routes *routes, const char *name, bool replaces,
+    char *reply, size_t len)
 {
+	const bool has_admission = routes->trust->admins.n > 0;
 	const struct device *d = devices_find(routes, name);
 	const char *why = hostname_error(name, strlen(name), routes->self->name,
 	    routes->conf->hosts_domains);
@@ -67,11 +89,16 @@ check_name_is_free(
 	if (!device_name_is_valid(name, strlen(name)) || why != NULL)
 		return REFUSE(reply, len, "cannot add %s: %s", name,
 		    why != NULL ? why : "its name has more than 64 characters");
-	if (d != NULL)
+	if (d != NULL && !has_admission)
 		return REFUSE(reply, len,
 		    "%s is a device already: choose a different name, "
 		    "or run `wesher device remove %s` on its gateway",
 		    name, d->id.name);
+	if (d != NULL && !replaces && !is_replaced(routes, &d->id))
+		return REFUSE(reply, len,
+		    "%s is a device already: choose a different name, or add "
+		    "--replace to end its present configuration",
+		    d->id.name);
 	if ((why = names_taken_by(routes->trust, name)) != NULL)
 		return REFUSE(reply, len,
 		    "a member has the name %s, or a member or device had it, "
@@ -81,9 +108,15 @@ check_name_is_free(
 		    why);
 	if (is_host_name(routes, name))
 		return REFUSE(reply, len,
-		    "a member has the name %s, or an admission for it: "
+		    "a member has the name %s: "
 		    "choose a different name, or run `wesher expel %s`",
 		    name, name);
+	if (!replaces && is_admitted_elsewhere(routes, name))
+		return REFUSE(reply, len,
+		    "a host or device has an admission for the name %s: choose "
+		    "a "
+		    "different name, or add --replace to end that admission",
+		    name);
 	if (routes->state->devices.n == GATEWAY_DEVICES_MAX)
 		return REFUSE(reply, len,
 		    "this gateway has the limit of 250 devices: remove "
@@ -91,15 +124,23 @@ check_name_is_free(
 	return true;
 }
 
+static bool
+skip_word(const char **text, const char *word)
+{
+	if (strncmp(*text, word, strlen(word)) != 0)
+		return false;
+	*text += strlen(word);
+	return true;
+}
+
 bool
 gateway_check(struct routes *routes, const char *text, char *reply, size_t len)
 {
 	const char *sysctl = own_offer_missing_sysctl(routes);
-	const bool is_first =
-	    strncmp(text, FIRST_DEVICE, strlen(FIRST_DEVICE)) == 0;
-	const char *mode = is_first ? text + strlen(FIRST_DEVICE) : text;
-	const char *name = strchr(mode, ' ');
-	const bool full_tunnel = strncmp(mode, "full ", 5) == 0;
+	const bool is_first = skip_word(&text, FIRST_DEVICE);
+	const bool replaces = skip_word(&text, REPLACE_DEVICE);
+	const char *name = strchr(text, ' ');
+	const bool full_tunnel = strncmp(text, "full ", 5) == 0;
 
 	/* Saved devices must not get their tunnels back as a side effect. */
 	if (!routes->conf->ranges.is_gateway &&
@@ -107,7 +148,7 @@ gateway_check(struct routes *routes, const char *text, char *reply, size_t len)
 		return REFUSE(reply, len, NO_GATEWAY);
 	if (name == NULL)
 		return REFUSE(reply, len, "expected full or split, and a name");
-	if (!check_name_is_free(routes, name + 1, reply, len))
+	if (!check_name_is_free(routes, name + 1, replaces, reply, len))
 		return false;
 	if (full_tunnel && !routes->conf->ranges.is_exit_node &&
 	    !routes->conf->ranges.uses_exit_node)
@@ -184,7 +225,8 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 	if (g->command != 0)
 		return REFUSE(
 		    reply, len, "a different device is being added: try again");
-	if (!check_name_is_free(routes, name, reply, len))
+	routes_update(routes); /* free the address of a replaced device */
+	if (!check_name_is_free(routes, name, false, reply, len))
 		return 0;
 	strlcpy(id.name, name, sizeof(id.name));
 	s = device_admission_status(routes, &id, routes->self->id.wireguard);
@@ -365,7 +407,7 @@ gateway_stat(struct routes *routes, const struct priv_stat *s)
 }
 
 void
-gateway_drop_expelled(struct routes *routes)
+gateway_drop_revoked(struct routes *routes)
 {
 	struct device_list *l = &routes->state->devices;
 	const size_t before = l->n;
@@ -375,7 +417,8 @@ gateway_drop_expelled(struct routes *routes)
 		const struct offered_device id = l->v[i - 1].id;
 
 		if (device_admission_status(routes, &id,
-			routes->self->id.wireguard) == HOST_EXPELLED)
+			routes->self->id.wireguard) == HOST_EXPELLED ||
+		    is_replaced(routes, &id))
 			(void)device_list_remove(l, id.name);
 	}
 	if (l->n != before)

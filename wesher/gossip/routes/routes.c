@@ -73,7 +73,7 @@ routes_update(struct routes *routes)
 	routes->records_seen = routes->trust->records.changes;
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		r->tunnel = peers_tunnel(r->member);
-	gateway_drop_expelled(routes);
+	gateway_drop_revoked(routes);
 	devices_update(routes);
 	gateway_check_pending_add(routes);
 	choice_update(routes);

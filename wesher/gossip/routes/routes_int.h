@@ -69,7 +69,7 @@ int64_t gateway_poll_time(const struct routes *routes);
 void gateway_poll(struct routes *routes);
 void gateway_stat(struct routes *routes, const struct priv_stat *s);
 /* Remove the devices that the administrator has expelled. */
-void gateway_drop_expelled(struct routes *routes);
+void gateway_drop_revoked(struct routes *routes);
 
 /* standby.c */
 

@@ -82,6 +82,7 @@ entitled_names_at_risk(
 	size_t i;
 
 	for (i = 0; i < s.records->n; i++)
-		if ((s.ticket = s.records->v[i])->sig.kind == RECORD_TICKET)
+		if ((s.ticket = s.records->v[i])->sig.kind == RECORD_TICKET &&
+		    !ticket_is_single_use(s.ticket))
 			examine_all(rs, &s);
 }

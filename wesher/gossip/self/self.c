@@ -144,3 +144,11 @@ self_stream_owner(uint32_t id)
 	return owner < STREAM_NAT_DETECT ? STREAM_SWIM
 					 : (enum stream_owner)owner;
 }
+
+bool
+self_machine_name(const struct self *self, char name[NAME_MAX_LEN + 1])
+{
+	name[NAME_MAX_LEN] = '\0';
+	return self->ops.host_name != NULL &&
+	       self->ops.host_name(name, NAME_MAX_LEN) == 0;
+}

@@ -192,6 +192,8 @@ int64_t self_resend_at(int64_t now, int64_t since);
 /* Can this host send to the address? It needs a socket and an address of that
  * family. */
 bool self_reaches(const struct self *self, const struct ipaddr *ip);
+/* Get the kernel's host name. Returns false if it is unknown. */
+bool self_machine_name(const struct self *self, char name[NAME_MAX_LEN + 1]);
 /* Does the sandbox allow a TCP connection to the address? */
 bool self_connects(const struct self *self, const struct ipport *to);
 /* Send a packet to the member that announces this address. It may go through

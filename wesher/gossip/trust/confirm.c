@@ -86,7 +86,8 @@ append_rejoin_warnings(struct trust *trust, const struct waiting_command *w,
 		    "it can return under a different name at the members with "
 		    "--admission warn",
 		    &tally->only_warn);
-	if (ticket != NULL && ticket->sig.kind == RECORD_TICKET)
+	if (ticket != NULL && ticket->sig.kind == RECORD_TICKET &&
+	    strchr(ticket->name, '*') != NULL)
 		append(text,
 		    "; it can return under a different name with its ticket, "
 		    "which `wesher expel --ticket %s --keep` ends",

@@ -4,7 +4,8 @@
  * the holder, which is in its table, and to the rival, which announces itself.
  *
  * The holder keeps its name until it has failed or left, and its tunnel is silent. A host
- * dates its own admission, so the order of admissions decides nothing.
+ * dates its own admission, so the order of admissions decides nothing. The holder of a
+ * single-use ticket keeps its name for as long as this member remembers it.
  *
  * A holder never fails if a rival at its address answers the probes. Such a rival replaces
  * it, but only with a greater serial number, because a member that was offline still
@@ -120,15 +121,19 @@ ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
     const struct swim_announcement *a)
 {
 	const struct member *mb = find_member(trust, claim->name);
+	const bool is_single_use = ticket_is_single_use(
+	    find_ticket(trust, claim->sig.number));
 	struct record holder;
 
 	if (mb == NULL)
 		return awaits_saved_holder(trust, claim) ||
-		       (came_after_expiry(trust, claim) &&
+		       ((is_single_use || came_after_expiry(trust, claim)) &&
 			   is_name_of_other_failed_host(trust, claim));
 	claim_of_member(mb, &holder);
 	if (is_same_identity(&holder.subject, &claim->subject))
 		return false;
+	if (is_single_use && holder.sig.number == claim->sig.number)
+		return true;
 	/* A host that restarts with a new ticket has a new signing key. */
 	if (mb->state == MEMBER_LEFT)
 		return has_live_tunnel(mb) && !has_same_tunnel(&holder, claim);

@@ -258,4 +258,14 @@ uint64_t ticket_id(const uint8_t key[SIGNING_KEY_LEN]);
 #define TICKET_ID_TEXT 17
 const char *ticket_id_str(uint64_t id, char text[TICKET_ID_TEXT]);
 
+/* A ticket with this time in place of a date is an invitation for one host. No other field
+ * can carry that mark, because older members rebuild a record to verify it. */
+#define SINGLE_USE_TIME 1
+
+static inline bool
+ticket_is_single_use(const struct record *r)
+{
+	return r->sig.kind == RECORD_TICKET && r->sig.time == SINGLE_USE_TIME;
+}
+
 #endif

@@ -36,7 +36,7 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Keep the member's name with `wesher set --hostname NAME`.",
 	.warns = true},
     [PROBLEM_TICKET_NAME] = {.name = "ticket_name", .remedy =
-	"Sign that name with `wesher invite --replace NAME`, or end the ticket.",
+	"Sign that name with `wesher invite NAME --keep`, or end the ticket.",
 	.warns = true},
     [PROBLEM_NAME_SHARED] = {.name = "name_shared", .remedy =
 	"Run `wesher down` on one of the two. `wesher status --json` there shows its key.",

@@ -6,6 +6,7 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "wesher/shared/lib/lib.h"
 #include "wesher/shared/state/state_int.h"
 
 #define DUMP_FLAGS	      JSON_INDENT(2)
@@ -264,6 +265,8 @@ format_rest(const struct state *s)
 	    "SealedByAll", put_number(s->usage.all));
 	char *text;
 
+	if (s->machine[0] != '\0')
+		set_key(j, "Machine", json_text(s->machine));
 	if (s->announced.len != 0)
 		set_key(j, "Announced", put_ip(&s->announced));
 	if (!s->needs_upgraded_as)

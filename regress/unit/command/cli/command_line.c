@@ -630,7 +630,7 @@ static const struct bad bads[] = {
     {{"--forget-after", "2592001"}, {NULL}, "--forget-after 2592001:" FORGET},
     {{"--forget-after", "721h"}, {NULL}, "--forget-after 721h:" FORGET},
     {{"--forget-after", "d"}, {NULL}, "--forget-after d:" FORGET},
-    {{"--forget-after", "1w"}, {NULL}, "--forget-after 1w:" FORGET},
+    {{"--forget-after", "5w"}, {NULL}, "--forget-after 5w:" FORGET},
     {{"--hold-down", ""}, {NULL}, "--hold-down :" TIME},
     {{"--keepalive", "25s"}, {NULL},
 	"--keepalive 25s: expected a number of seconds from 0 to 65535"},

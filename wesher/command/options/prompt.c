@@ -1,0 +1,66 @@
+/*
+ * Questions to the person at the terminal. Ansible and expect have a terminal too, but
+ * nobody answers there, so each question fails after a while.
+ */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/command/options/options_int.h"
+
+static bool is_disabled;
+
+void
+prompt_disable(void)
+{
+	is_disabled = true;
+}
+
+bool
+prompt_is_enabled(void)
+{
+	return !is_disabled;
+}
+
+/* A job in the background would be stopped by its first read. */
+bool
+prompt_can_ask(void)
+{
+	return !is_disabled && isatty(STDERR_FILENO) == 1 &&
+	       tcgetpgrp(STDIN_FILENO) == getpgrp();
+}
+
+bool
+prompt_await_input(int fd)
+{
+	struct pollfd input = {.fd = fd, .events = POLLIN};
+
+	return poll(&input, 1, PROMPT_TIMEOUT * 1000) == 1;
+}
+
+bool
+prompt_confirm(const char *question)
+{
+	char answer[256] = "", *word;
+
+	/* The next line of a pasted recipe is no answer. */
+	(void)tcflush(STDIN_FILENO, TCIFLUSH);
+	fprintf(stderr, "%s [y/N] ", question);
+	if (!prompt_await_input(STDIN_FILENO) ||
+	    read(STDIN_FILENO, answer, sizeof(answer) - 1) <= 0) {
+		fputc('\n', stderr);
+		log_errorx("no answer, so nothing was changed; --yes skips the "
+			   "question");
+		return false;
+	}
+	answer[strcspn(answer, "\r\n")] = '\0';
+	word = pasted_text_strip(answer);
+	if (strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0)
+		return true;
+	log_errorx("nothing was changed");
+	return false;
+}
