@@ -37,6 +37,7 @@ users_come_first() {
 check "an upgrade creates the users before the restart" users_come_first
 check "no option is set" not grep -v '^#' "$OUT/x/etc/default/wesher"
 
+instances="wesher@*.service wesher-guard@*.service wesher-online@*.service"
 # prerm runs with stubs that record their calls. No daemon has locked the pid file.
 mkdir "$OUT/run" "$OUT/stubs"
 touch "$OUT/run/wgoverlay.pid"
@@ -55,13 +56,13 @@ removal_calls() { # PROGRAM CALL...: when wesher.service runs that program
 	printf '%s\n' "$@" | diff - "$OUT/calls"
 }
 check "a removal leaves the mesh and stops the units" removal_calls /usr/sbin/wesher \
-    "wesher leave --interface wgoverlay" \
-    "deb-systemd-invoke stop wesher.service wesher@*.service"
+    "wesher leave --yes --interface wgoverlay" \
+    "deb-systemd-invoke stop wesher.service $instances"
 check "it spares the unit and the interface of Go wesher" \
-    removal_calls /usr/local/sbin/wesher "deb-systemd-invoke stop wesher@*.service"
+    removal_calls /usr/local/sbin/wesher "deb-systemd-invoke stop $instances"
 printf '[ "$1" != status ] || exit 2\n' >>"$OUT/stubs/wesher"
 exec 8<"$OUT/run/wgoverlay.pid"
 flock 8
 check "also if a user has locked the pid file" removal_calls /usr/local/sbin/wesher \
-    "wesher status --interface wgoverlay" "deb-systemd-invoke stop wesher@*.service"
+    "wesher status --interface wgoverlay" "deb-systemd-invoke stop $instances"
 done_testing

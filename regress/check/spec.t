@@ -61,19 +61,20 @@ removal_calls() { # DISTRIBUTION CALL...
 		echo "$call"
 	done | diff - "$OUT/calls"
 }
-leave="wesher leave --interface"
+instances="wesher@*.service wesher-guard@*.service wesher-online@*.service"
+leave="wesher leave --yes --interface"
 # Under supervise-daemon a leave alone would be a restart.
 check "Alpine: a removal leaves each mesh and stops its service" removal_calls alpine \
     "$leave b" "rc-service --ifstarted wesher.b stop" "$leave b" \
     "$leave wgoverlay" "rc-service --ifstarted wesher stop" "$leave wgoverlay"
 check "Arch: a removal leaves each mesh" removal_calls arch "$leave b" "$leave wgoverlay"
 check "rpm: a removal leaves each mesh and stops the units" removal_calls rpm \
-    "$leave b" "$leave wgoverlay" "systemctl stop wesher@*.service" \
+    "$leave b" "$leave wgoverlay" "systemctl stop $instances" \
     "systemctl disable --now wesher.service"
 install -m 755 /dev/null "$OUT/go-wesher"
 check "Alpine: it spares Go wesher" removal_calls alpine
 check "Arch: it spares Go wesher" removal_calls arch
-check "rpm: it spares Go wesher" removal_calls rpm "systemctl stop wesher@*.service"
+check "rpm: it spares Go wesher" removal_calls rpm "systemctl stop $instances"
 check "a daemon that runs beside Go wesher leaves" eval \
     '(flock 9 && removal_calls arch "$leave b") 9<"$OUT/run/b.pid"'
 printf '[ "$1" != status ] || exit 2\n' >>"$OUT/stubs/wesher"
@@ -82,7 +83,7 @@ for f in alpine arch; do
 	    '(flock 9 && removal_calls $f) 9<"$OUT/run/b.pid"'
 done
 check "rpm: a user's lock on the pid file is no daemon" eval \
-    '(flock 9 && removal_calls rpm "systemctl stop wesher@*.service") 9<"$OUT/run/b.pid"'
+    '(flock 9 && removal_calls rpm "systemctl stop $instances") 9<"$OUT/run/b.pid"'
 
 # On a host that lacks all users.
 printf '#!/bin/sh\nexit 2\n' >"$OUT/stubs/getent"
