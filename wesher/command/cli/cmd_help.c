@@ -12,7 +12,7 @@
 #define GROUP_COLUMNS	 9
 #define SUMMARY_COLUMN	 30
 
-/* The groups of `wesher help up` and `wesher help set`. The other options come first. */
+/* The groups of `wesher help up`. The other options come first. */
 /* clang-format off */
 static const struct {
 	const char *title;
@@ -39,7 +39,7 @@ static const struct {
 static size_t
 group_of(const struct command *cmd, enum opt_id id)
 {
-	size_t i = cmd->edits_settings ? 0 : GROUPS;
+	size_t i = cmd->run == up_main ? 0 : GROUPS;
 
 	while (i < GROUPS && !option_is_listed(groups[i].options, id))
 		i++;
@@ -130,7 +130,7 @@ print_details(const struct command *cmd)
 		printf("\nTasks:\n%s", cmd->tasks);
 	printf("\nOptions:\n");
 	print_options(cmd, GROUPS);
-	for (i = 0; cmd->edits_settings && i < GROUPS; i++) {
+	for (i = 0; cmd->run == up_main && i < GROUPS; i++) {
 		printf("\n%s:\n", groups[i].title);
 		print_options(cmd, i);
 	}

@@ -306,6 +306,80 @@ a_successor_restarts_only_the_retired_keys_numbers(void **state)
 	assert_int_equal(p.records[1].sig.number, UINT32_MAX + 1ULL);
 }
 
+static void
+lists_single_use_ticket(const char *name)
+{
+	struct record r = record_by(ADMIN, RECORD_TICKET, name, TICKET, 5000);
+
+	r.sig.time = SINGLE_USE_TIME;
+	lists(signed_by(ADMIN, r));
+}
+
+static void
+a_later_invitation_ends_only_its_predecessor(void **state)
+{
+	const struct test_key key = key_of(OTHER);
+
+	(void)state;
+	lists_single_use_ticket("db");
+	lists_single_use_ticket("web");
+	lists(record_by(ADMIN, RECORD_TICKET, "db", THIEF, 5000));
+	assert_int_equal(plan_single_use_ticket(&p, "db", 60, key.pub), 0);
+	assert_int_equal(p.nrecords, 2);
+	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);
+	assert_memory_equal(
+	    p.records[0].subject.signing, key_of(TICKET).pub, SIGNING_KEY_LEN);
+	assert_true(ticket_is_single_use(&p.records[1]));
+	assert_int_equal(p.records[1].sig.number, p.now + 60);
+}
+
+static void
+a_later_invitation_needs_one_free_name(void **state)
+{
+	static const char *const refused[] = {"db", "web", "gone", "w*", "a b"};
+	const struct test_key key = key_of(OTHER);
+	size_t i;
+
+	(void)state;
+	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web", HOST, 0));
+	root_saw(
+	    record_by(ADMIN, RECORD_EXPULSION, "gone", HOST, EXPULSION(1)));
+	for (i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+		assert_int_equal(
+		    plan_single_use_ticket(&p, refused[i], 60, key.pub), -1);
+	assert_int_equal(p.nrecords, 0);
+}
+
+static void
+keeping_a_host_ends_only_a_single_use_ticket(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_TICKET, "web-*", OTHER, 5000));
+	lists(record_by(OTHER, RECORD_BY_TICKET, "web-1", HOST, 0));
+	lists_single_use_ticket("db");
+	lists(record_by(TICKET, RECORD_BY_TICKET, "db", HOST, 0));
+	assert_int_equal(plan_keep_host(&p, "web-1"), 0);
+	assert_int_equal(p.nrecords, 1);
+	plan_clear(&p);
+	assert_int_equal(plan_keep_host(&p, "db"), 0);
+	assert_int_equal(p.nrecords, 2);
+	assert_int_equal(p.records[0].sig.kind, RECORD_ADMISSION);
+	assert_int_equal(p.records[1].sig.kind, RECORD_TICKET_END);
+}
+
+/* The gossip process chooses the snapshot, but has no ticket's secret. */
+static void
+an_invented_host_is_not_kept(void **state)
+{
+	(void)state;
+	lists(record_by(THIEF, RECORD_TICKET, "*", THIEF, 5000));
+	lists_single_use_ticket("db");
+	lists(record_by(THIEF, RECORD_BY_TICKET, "db", HOST, 0));
+	assert_int_equal(plan_keep_host(&p, "db"), -1);
+	assert_int_equal(p.nrecords, 0);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -322,7 +396,10 @@ main(void)
 	    T(keep_admits_only_hosts_of_the_ticket),
 	    T(a_successor_restarts_only_the_retired_keys_numbers),
 	    T(a_host_just_beyond_the_limit_stays),
-	    T(requests_of_several_hosts)};
+	    T(a_later_invitation_ends_only_its_predecessor),
+	    T(a_later_invitation_needs_one_free_name),
+	    T(keeping_a_host_ends_only_a_single_use_ticket),
+	    T(an_invented_host_is_not_kept), T(requests_of_several_hosts)};
 
 	if (sodium_init() == -1)
 		return 1;

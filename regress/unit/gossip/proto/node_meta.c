@@ -420,10 +420,12 @@ longest_extension(void **state)
 	in.record.kind = RECORD_ADMISSION;
 	in.expelled = in.offer[0] = in.rules.version = 1;
 	in.rules.id = in.psk_id = UINT32_MAX;
+	memcpy(in.release, "\1\2\3", sizeof(in.release));
 	len = meta_encode(&in, buf, sizeof(buf));
 	assert_in_range(len, 1, META_MAX);
 	assert_int_equal(meta_decode(buf, (size_t)len, &out), 0);
 	assert_true(out.rules.id == in.rules.id && out.psk_id == in.psk_id);
+	assert_memory_equal(out.release, in.release, sizeof(in.release));
 }
 
 /* Items 7 and 8 of an inside member, as Go writes them in a field X. The value's
