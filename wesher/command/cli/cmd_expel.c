@@ -12,6 +12,7 @@ static int
 confirm_unknown_name(struct session *s, const char *name)
 {
 	struct nearest n = {.typed = name};
+	const char *hint = "";
 	char shown[SHOWN_SIZE];
 	const int ret = session_load_snapshot(s, NULL);
 	uint32_t i;
@@ -27,12 +28,12 @@ confirm_unknown_name(struct session *s, const char *name)
 		if (e->is_host || e->record.sig.kind == RECORD_ADMISSION)
 			nearest_consider(&n, e->record.name);
 	}
-	log_warnx("no member or device is named %s%s%s", name,
-	    n.best != NULL ? "; the nearest name is " : "",
-	    n.best != NULL
-		? log_vis(shown, sizeof(shown), n.best, strlen(n.best))
-		: "");
-	return !prompt_confirm(pool_printf("expel %s anyway?", name));
+	if (n.best != NULL)
+		hint = pool_printf("; the nearest name is %s",
+		    log_vis(shown, sizeof(shown), n.best, strlen(n.best)));
+	return !prompt_confirm(
+	    pool_printf("No member or device is named %s%s.\nExpel %s anyway?",
+		name, hint, name));
 }
 
 static int

@@ -82,14 +82,16 @@ make_ticket(struct session *s, struct conf *t)
 static int
 keep_host(struct session *s)
 {
-	const int ret = session_load_snapshot(s, NULL);
+	int ret;
 
-	if (ret != 0)
+	if ((ret = session_load_snapshot(s, NULL)) != 0)
 		return ret;
 	if (plan_keep_host(&s->plan, s->o->operand) == -1)
 		return 1;
 	plan_show(&s->plan, stderr);
-	return session_publish(s, stderr);
+	if ((ret = session_publish(s, stderr)) == 0 && s->plan.nrecords > 1)
+		fprintf(stderr, "%s is admitted in its place\n", s->o->operand);
+	return ret;
 }
 
 /* With --admission warn, a member without an admission may be invited. */

@@ -106,11 +106,10 @@ warn_of_unsaved(const struct sources *s)
 static bool
 may_disconnect(const char *interface)
 {
-	if (!prompt_can_ask() || !login_uses_mesh(interface))
-		return true;
-	log_warnx("you are logged in through the mesh, so this ends your "
-		  "session, and you need a different way back in");
-	return prompt_confirm("leave the mesh anyway?");
+	return !prompt_can_ask() || !login_uses_mesh(interface) ||
+	       prompt_confirm("You are logged in through the mesh, and will "
+			      "need a different way "
+			      "back in.\nLeave the mesh anyway?");
 }
 
 int

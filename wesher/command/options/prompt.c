@@ -30,8 +30,7 @@ prompt_is_enabled(void)
 bool
 prompt_can_ask(void)
 {
-	return !is_disabled && isatty(STDERR_FILENO) == 1 &&
-	       tcgetpgrp(STDIN_FILENO) == getpgrp();
+	return !is_disabled && tcgetpgrp(STDIN_FILENO) == getpgrp();
 }
 
 bool
@@ -49,10 +48,11 @@ prompt_confirm(const char *question)
 
 	/* The next line of a pasted recipe is no answer. */
 	(void)tcflush(STDIN_FILENO, TCIFLUSH);
-	fprintf(stderr, "%s [y/N] ", question);
+	/* Standard error may go to a file. */
+	dprintf(STDIN_FILENO, "%s [y/N] ", question);
 	if (!prompt_await_input(STDIN_FILENO) ||
 	    read(STDIN_FILENO, answer, sizeof(answer) - 1) <= 0) {
-		fputc('\n', stderr);
+		dprintf(STDIN_FILENO, "\n");
 		log_errorx("no answer, so nothing was changed; --yes skips the "
 			   "question");
 		return false;

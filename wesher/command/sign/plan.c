@@ -433,8 +433,10 @@ plan_single_use_ticket(struct signing_plan *p, const char *name,
 	}
 	if (strlen(name) >= TICKET_PATTERN_SIZE || !ticket_covers(name, name)) {
 		log_errorx(
-		    "--expires: expected a host name of up to 63 letters, "
-		    "digits, hyphens and dots");
+		    "%s: expected a host name of up to 63 letters, digits, "
+		    "hyphens and dots "
+		    "that is no address, and not reserved as localhost is",
+		    escape_name(name, buf));
 		return -1;
 	}
 	for (i = 0; i < p->snapshot->n; i++) {

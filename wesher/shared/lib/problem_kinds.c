@@ -19,7 +19,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_JOIN_FAILED] = {.name = "join_failed", .remedy =
 	"Run `wesher check` with that host, and read the log there."},
     [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
-	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
+	"Unless that host is dead, run `wesher down`, and `wesher up` with a different "
+	"--hostname or a new invitation."},
     [PROBLEM_GAVE_UP] = {.name = "gave_up", .remedy =
 	"Stop the other host and run `wesher reload` here, or rename this host.",
 	.is_permanent = true},
@@ -27,10 +28,10 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Use the same --overlay-net on all hosts; to change it, run `wesher down` first.",
 	.is_permanent = true},
     [PROBLEM_INVITATION_ENDED] = {.name = "invitation_ended", .remedy =
-	"Run `wesher invite` again, and keep it running until this host has joined.",
+	"Run `wesher invite` again; without --expires, keep it running until this host has joined.",
 	.is_permanent = true},
     [PROBLEM_WRONG_NAME] = {.name = "wrong_name", .remedy =
-	"Correct the name and run `wesher up`. A clone needs a ticket or an invitation.",
+	"Give `wesher up` the right name with --hostname. A clone needs a ticket or an invitation.",
 	.is_permanent = true, .warns = true},
     [PROBLEM_RENAMED] = {.name = "renamed", .remedy =
 	"Keep the member's name with `wesher set --hostname NAME`.",
