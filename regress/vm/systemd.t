@@ -99,7 +99,6 @@ cat $root/root.cpio "$tmp/deb.cpio" >"$tmp/add.cpio"
 
 stories='' each=1800 all=2400
 [ "${LENGTH:-}" != long ] || stories=regress/vm/stories each=3000 all=3900
-# vm/options leaves AppArmor profiles in the kernel, which would confine the server of vm/boot.
-[ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/boot - regress/vm/options \
+[ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/options - regress/vm/boot \
     ${stories:+- "$stories"}
 LIMIT=$each regress/vm/run -a "$tmp/add.cpio" -m 2048 -t $all "$@"
