@@ -214,7 +214,26 @@ void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
  * address. */
 struct ipaddr overlay_ipv6(const struct ipaddr *a);
 
-#define DNS_PORT 53
+#define DNS_PORT    53
+#define MESH_DOMAIN "internal"
+
+/* --domain: the members' domain, and those that have a nameserver of their own. */
+#define DOMAIN_SIZE	  64
+#define SPLIT_DOMAINS_MAX 7
+struct dns_domains {
+	char members[DOMAIN_SIZE]; /* "": none */
+	unsigned n;
+	struct split_domain {
+		char name[DOMAIN_SIZE];
+		struct ipaddr server;
+	} v[SPLIT_DOMAINS_MAX];
+};
+
+static inline bool
+has_domains(const struct dns_domains *d)
+{
+	return d->members[0] != '\0' || d->n > 0;
+}
 
 /* Where exit nodes and gateways answer DNS queries, in a mesh with addresses of that
  * length. Both addresses are from the ranges for benchmarks, which nobody routes. */
@@ -250,11 +269,15 @@ struct mapped_network {
 	struct ipnet offered, real;
 };
 
+enum exit_sharing { SHARE_WIRED, SHARE_ALWAYS, SHARE_NEVER };
+
 struct route_options {
 	uint16_t n, nadvertised, nmapped;
 	bool uses_exit_node, is_exit_node, is_gateway, no_snat, no_dns;
 	bool has_ipv6_prefix; /* among the advertised or accepted ones */
 	struct ipaddr dns; /* len 0: none */
+	struct dns_domains domains;
+	enum exit_sharing sharing;
 	struct accepted_prefix v[ACCEPTED_MAX];
 	struct mapped_network mapped[MAPPED_MAX];
 	struct ipnet advertised[ADVERTISED_MAX]; /* as the members see them */

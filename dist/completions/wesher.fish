@@ -40,7 +40,9 @@ set -g __wesher_valued \
     --advertise-routes \
     --accept-routes \
     --exit-node \
+    --share-exit-node \
     --dns \
+    --domain \
     --rules-file \
     --require-rules \
     --trust-iface \
@@ -146,7 +148,9 @@ complete -c wesher -n '__wesher_is up agent set' -l no-snat -d 'do not masquerad
 complete -c wesher -n '__wesher_is up agent set' -l accept-routes -x -d 'accept the routes within NAME=CIDR from that member, or within CIDR from any'
 complete -c wesher -n '__wesher_is up agent set' -l advertise-exit-node -d 'forward the packets of members to the internet'
 complete -c wesher -n '__wesher_is up agent set' -l exit-node -x -a '(__wesher_members)' -d 'reach the internet through one of these members, or not at all'
+complete -c wesher -n '__wesher_is up agent set' -l share-exit-node -x -a 'wired always never' -d 'wired, always or never: when neighbours on the uplink may use this host'\''s exit node (wired)'
 complete -c wesher -n '__wesher_is up agent set' -l dns -x -d 'nameserver for exit nodes, their users and devices; or none'
+complete -c wesher -n '__wesher_is up agent set' -l domain -x -d 'resolve the members and all names below them in DOMAIN, or ask the nameserver of DOMAIN=ADDR'
 complete -c wesher -n '__wesher_is up agent set' -l gateway -d 'forward the traffic of devices without wesher (wesher device)'
 complete -c wesher -n '__wesher_is up agent set' -l rules-file -r -F -d 'access rules for this host alone, without a signature'
 complete -c wesher -n '__wesher_is up agent set' -l require-rules -x -d 'use default deny until this host has signed rules of version N or later'

@@ -13,10 +13,13 @@
 
 /* text.c */
 
+#define HOSTS_ALIASES 2
+
 struct hosts_entry {
 	struct ipaddr addr;
 	const char *name; /* accepted by hostname_error() */
 	uint8_t *omission; /* gets an enum hosts_omission, unless NULL */
+	const char *domain[HOSTS_ALIASES]; /* of each alias; NULL: none */
 };
 
 /*

@@ -1,6 +1,7 @@
 /* One request to wesher-hosts. A compromised wesher-policy could change the table
  * at any moment, so the rows are copied once and checked in the copy. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,21 +16,27 @@ is_allowed(const struct hosts_setup *s, const struct hosts_row *r)
 	return IS_STRING(r->name) && ipnet_contains(&s->overlay, &r->addr) &&
 	       ipaddr_from_bytes(r->addr.b, r->addr.len, &plain) == 0 &&
 	       ipaddr_eq(&plain, &r->addr) &&
-	       hostname_error(
-		   r->name, strlen(r->name), s->own_name, s->domains) == NULL;
+	       (r->name[0] == '\0' || hostname_error(r->name, strlen(r->name),
+					  s->own_name, s->domains) == NULL);
 }
 
 static int
 write_rows(struct hosts *h, const struct hosts_setup *s, struct hosts_row *rows,
     struct hosts_entry *e, size_t n)
 {
+	char own[sizeof(s->own_name) + sizeof(MESH_DOMAIN)];
 	size_t i;
 
+	/* This host's bare name keeps the address that its administrator gave it. */
+	snprintf(own, sizeof(own), "%s." MESH_DOMAIN, s->own_name);
 	for (i = 0; i < n; i++) {
 		if (!is_allowed(s, &rows[i]))
 			return -EBADMSG;
-		e[i] = (struct hosts_entry){
-		    rows[i].addr, rows[i].name, &rows[i].omission};
+		e[i] = (struct hosts_entry){rows[i].addr,
+		    rows[i].name[0] != '\0' ? rows[i].name : own,
+		    &rows[i].omission,
+		    {MESH_DOMAIN,
+			s->alias_domain[0] != '\0' ? s->alias_domain : NULL}};
 	}
 	return n == 0 ? hosts_clear(h) : hosts_write(h, e, n);
 }
@@ -42,7 +49,7 @@ hosts_serve(struct hosts *h, const struct hosts_setup *s, int table, uint32_t n)
 	struct hosts_entry *e;
 	int result = -ENOMEM;
 
-	if (n > MAX_PEERS)
+	if (n > MAX_PEERS + 1)
 		return (struct hosts_answer){.result = -EBADMSG};
 	h->former_uid = h->former_gid = 0;
 	rows = calloc(n + 1, sizeof(*rows));

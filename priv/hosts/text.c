@@ -42,6 +42,7 @@ struct item {
 	const struct hosts_entry *e;
 	bool is_in_old_text;
 	bool drop; /* leave it out of the new text */
+	bool is_alias_taken[HOSTS_ALIASES];
 };
 
 static int
@@ -105,6 +106,25 @@ mark_existing(const char *s, size_t len, struct item *it, size_t n)
 		found->is_in_old_text = true;
 }
 
+/* If the word is the alias of an entry, that entry does without it. */
+static void
+take_alias(struct word w, struct item *it, size_t n)
+{
+	const char *dot = memchr(w.s, '.', w.len);
+	struct item *found;
+	size_t i, len;
+
+	if (dot == NULL)
+		return;
+	len = (size_t)(w.s + w.len - dot - 1);
+	w.len -= len + 1;
+	found = bsearch(&w, it, n, sizeof(*it), find_name);
+	for (i = 0; found != NULL && i < HOSTS_ALIASES; i++)
+		if (found->e->domain[i] != NULL &&
+		    check_domain_listed(dot + 1, len, found->e->domain[i]))
+			found->is_alias_taken[i] = true;
+}
+
 /* Omit the entries whose names this line of the administrator already
  * defines. */
 static void
@@ -128,6 +148,7 @@ drop_defined_names(const char *s, size_t len, struct item *it, size_t n)
 			      : bsearch(&w, it, n, sizeof(*it), find_name);
 		if (found != NULL)
 			drop(found, HOSTS_DEFINED_BEFORE);
+		take_alias(w, it, n);
 		first = false;
 	}
 }
@@ -185,13 +206,22 @@ static char *
 put_items(char *p, const struct item *it, size_t n, const char *interface)
 {
 	char ip[IPADDR_STRLEN];
-	size_t i;
+	size_t i, k;
 
-	for (i = 0; i < n; i++)
-		if (!it[i].drop)
-			p += sprintf(p, "%s\t%s\t" HOSTS_MARK "%s\n",
-			    ipaddr_str(&it[i].e->addr, ip), it[i].e->name,
-			    interface);
+	for (i = 0; i < n; i++) {
+		const struct hosts_entry *e = it[i].e;
+
+		if (it[i].drop)
+			continue;
+		/* A tab ends the name: release 1.1 finds its own lines by that. */
+		p += sprintf(p, "%s\t%s\t", ipaddr_str(&e->addr, ip), e->name);
+		for (k = 0; k < HOSTS_ALIASES && strchr(e->name, '.') == NULL;
+		     k++)
+			if (e->domain[k] != NULL && !it[i].is_alias_taken[k])
+				p += sprintf(
+				    p, "%s.%s\t", e->name, e->domain[k]);
+		p += sprintf(p, HOSTS_MARK "%s\n", interface);
+	}
 	return p;
 }
 
@@ -214,9 +244,13 @@ hosts_render(const char *old, size_t oldlen, const char *interface,
 			mark_existing(s, len, it, n);
 	}
 	n = drop_duplicates(it, n);
-	for (i = 0; i < n; i++)
-		cap += IPADDR_STRLEN + strlen(it[i].e->name) +
+	for (i = 0; i < n; i++) {
+		len = strlen(it[i].e->name);
+		take_alias((struct word){it[i].e->name, len}, it, n);
+		cap += IPADDR_STRLEN + len +
+		       HOSTS_ALIASES * (len + 1 + DOMAIN_SIZE) +
 		       sizeof(HOSTS_MARK) + strlen(interface) + 3;
+	}
 	if ((out = p = malloc(cap)) == NULL)
 		goto out;
 	for (s = old; s < end; s += len) {

@@ -18,10 +18,6 @@ start_original() { # NAME [OPTION...]
 	PROGRAM=
 }
 
-hosts_lines() { # NAME: how many are managed, of either generation
-	grep -ci 'managed automatically' "$DIR/$1/etc/hosts"
-}
-
 # Neither interface nor hosts entry.
 is_bare() { # NAME
 	! has_link "$1" && [ "$(hosts_lines "$1")" = 0 ]

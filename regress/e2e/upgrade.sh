@@ -107,7 +107,7 @@ stored() { # NAME
 	on "$1" wg show $IF allowed-ips | sort
 	on "$1" ip -o addr show $IF | awk '/scope global/ { print $4; exit }'
 	on "$1" ip -o link show $IF | grep -o 'mtu [0-9]*'
-	sort "$DIR/$1/etc/hosts"
+	without_own_line "$1" | sed -E 's/(\t[a-z0-9-]+)\1\.internal/\1/' | sort
 	status_of "$1" "$STORED"' , .addr, .overlay_addr, .attempt,
 	    ([.members[] | select(.state == "alive") | "\(.name) \(.addr)"] |
 	    sort[])'

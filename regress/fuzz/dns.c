@@ -38,7 +38,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!dns_parse_query(data, size, &q))
 		return 0;
 	must(q.end <= size && strlen(q.name) <= 253);
-	if ((len = dns_answer(memcpy(b, data, size), &q, &hosts)) == 0) {
+	if ((len = dns_answer(memcpy(b, data, size), &q, &hosts, "internal")) ==
+	    0) {
 		must(memcmp(b, data, size) == 0);
 		len = dns_empty_answer(b, &q, DNS_SERVFAIL);
 	}

@@ -72,12 +72,12 @@ check_foreign(const char *old, size_t oldlen, const char *new, size_t newlen)
 	free(y);
 }
 
-/* Every line of ours is ADDRESS, NAME and the mark, of an entry. */
+/* Every line of ours is ADDRESS, NAME, perhaps its alias, and the mark, of an entry. */
 static void
 check_ours(const char *s, size_t len, const struct hosts_entry *e, size_t n)
 {
 	const char *end = s + len;
-	char text[512], ip[64], name[300], want[512];
+	char text[512], ip[64], name[300], want[800];
 	struct ipaddr a;
 	size_t k, i;
 
@@ -93,6 +93,10 @@ check_ours(const char *s, size_t len, const struct hosts_entry *e, size_t n)
 		must(check_hostname(name, strlen(name)));
 		snprintf(want, sizeof(want), "%s\t%s\t" HOSTS_MARK "%s\n", ip,
 		    name, IFNAME);
+		if (strcmp(text, want) != 0)
+			snprintf(want, sizeof(want),
+			    "%s\t%s\t%s.x\t" HOSTS_MARK "%s\n", ip, name, name,
+			    IFNAME);
 		must(strcmp(text, want) == 0);
 		for (i = 0; i < n; i++)
 			if (strcmp(e[i].name, name) == 0 &&
@@ -121,6 +125,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			(void)ipaddr_from_bytes(
 			    b, how & 0x80 ? 16 : 4, &e[i].addr);
 		p = fz_take(&f, how & 0x1f, &len);
+		e[i].domain[0] = "x";
 		e[i].name = names[i] = fz_string(p, len);
 	}
 	old = (char *)fz_copy(f.p, f.len);

@@ -479,16 +479,25 @@ judge_line(
     char *line, const char *mark, struct hosts_entry *seen, size_t *n, bool any)
 {
 	char *addr = strtok(line, "\t"), *name = strtok(NULL, "\t");
-	char *rest = strtok(NULL, "\n");
+	char *rest = strtok(NULL, "\n"), alias[300];
 	const char *what;
 	struct ipaddr a;
 	size_t i;
 
+	if (name != NULL && rest != NULL) {
+		snprintf(alias, sizeof(alias), "%s." MESH_DOMAIN "\t", name);
+		if (strchr(name, '.') == NULL &&
+		    strncmp(rest, alias, strlen(alias)) == 0)
+			rest += strlen(alias);
+	}
 	if (addr == NULL || name == NULL || rest == NULL ||
 	    strcmp(rest, mark) != 0 || ipaddr_parse(addr, &a) == -1) {
 		complain("hosts", "a line of another form");
 		return;
 	}
+	snprintf(alias, sizeof(alias), "%s." MESH_DOMAIN, h.self);
+	if (strcmp(name, alias) == 0 && ipaddr_eq(&a, &h.self_addr))
+		return;
 	if ((what = hostile_bad_addr(&h, &a, any, false)) != NULL ||
 	    (what = hostile_bad_name(&h, name, true)) != NULL)
 		complain(name, what);

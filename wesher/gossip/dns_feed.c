@@ -32,6 +32,7 @@ dns_feed_fork(void)
 	if (!READ_OPTION(c.interface, interface) ||
 	    !READ_OPTION(c.addrlen, overlay.ip.len) ||
 	    !READ_OPTION(c.uses_exit_node, ranges.uses_exit_node) ||
+	    !READ_OPTION(c.domains, ranges.domains) ||
 	    !READ_OPTION(c.nameserver, ranges.dns))
 		return;
 	feed.has_forwarder = dns_fork(&c) == 0;

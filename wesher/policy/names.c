@@ -123,6 +123,9 @@ names_send(struct priv *p)
 			strlcpy(
 			    rows[s->nrows++].name, q->name, sizeof(rows->name));
 		}
+	if (rows != NULL && policy_own_addr(&p->env)->len != 0 &&
+	    strchr(p->env.pol->hostname, '.') == NULL)
+		rows[s->nrows++].addr = *policy_own_addr(&p->env);
 	if (rows != NULL)
 		err = hosts_send_request(rows, s->nrows);
 	free(rows);

@@ -68,6 +68,7 @@ do_self(struct priv *p, struct request *q)
 		p->net.wgport = 0; /* force a NET record with the new port */
 	}
 	p->env.self = a;
+	schedule_hosts(p);
 	if (policy_is_dual_stack(&p->env)) /* NET tells whether IPv6 works */
 		schedule_net(p);
 	dispatch_put(p, &q->r);

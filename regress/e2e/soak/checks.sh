@@ -153,6 +153,15 @@ has_all_names() { # NAME
 	done <"$DIR/$1.targets"
 }
 
+# The host old has no --domain, and earlier releases have no dotted name.
+has_dotted_names() { # NAME
+	hd_addr=$(sed -n 's/^pub2 //p' "$DIR/targets")
+	for hd_name in pub2.internal "www.pub2.$DOMAIN"; do
+		[ "$1" = old ] ||
+		    on "$1" getent ahostsv4 "$hd_name" | grep -q "^$hd_addr " || return
+	done
+}
+
 # All have the last rules, the names and the same cluster key, and none has an expelled peer.
 members_agree() {
 	ma_key=$(at pub1 key)
@@ -163,6 +172,7 @@ members_agree() {
 		[ "$(at "$ma_host" key)" = "$ma_key" ] ||
 		    echo "$ma_host has a different cluster key"
 		has_all_names "$ma_host" || echo "$ma_host lacks a line in /etc/hosts"
+		has_dotted_names "$ma_host" || echo "$ma_host does not resolve a dotted name"
 		! on "$ma_host" wg show $IF peers | grep -qFf "$DIR/expelled-keys" ||
 		    echo "$ma_host has an expelled peer"
 	done >"$DIR/wrong"

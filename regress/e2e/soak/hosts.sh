@@ -12,6 +12,7 @@ BACKGROUND="pub2 home laptop"
 GATEWAYS="sw box cafe hotel cell office cloud"
 LAN=192.168.11.0/24 NAS=192.168.11.10 SITE=192.0.2.80
 LAN6=fd00:11::/64 NAS6=fd00:11::10 SITE6=2001:db8:2::80
+DOMAIN=mesh.example # The other members take it from their invitations.
 LAPTOP_AT=12 # the network of a router
 OLD_RUNS=$INSTALLED # the program of the host old, which is upgraded and goes back
 WEB_NUMBER=2 # the machine web is built anew, as web-3 and so on
@@ -133,6 +134,7 @@ machine_new() { # NAME
 	case $1 in
 	pub?) set_nameserver "$1" $SITE ;;
 	laptop) set_nameserver laptop 192.0.2.53 ;; # Nothing is there.
+	*) set_nameserver "$1" 127.0.0.9 ;; # Nor there.
 	esac
 	if runs_in_background "$1"; then
 		mkdir "$DIR/$1/etc/wesher"
@@ -179,7 +181,7 @@ answers() { # NAME
 
 daemon_start() { # NAME
 	case $1 in
-	pub1) set -- "$1" --relay 51900-51949 --advertise-exit-node "$ADMIN_KEY" ;;
+	pub1) set -- "$1" --relay 51900-51949 --advertise-exit-node --domain $DOMAIN "$ADMIN_KEY" ;;
 	pub2)
 		set -- "$1" --relay 51900-51949 --advertise-exit-node --gateway \
 		    --accept-routes home=$LAN,home=$LAN6
@@ -220,7 +222,7 @@ flows_start() { # NAME
 	PIDS="$PIDS $!"
 	case $1 in laptop | phone) ;; *) return 0 ;; esac
 	on_exec "$1" sh "$E2E/soak/lookups.sh" "$1" "$DIR/$1-names.flows" \
-	    site.example $SITE pub2.internal "$(sed -n 's/^pub2 //p' "$DIR/targets")" &
+	    site.example $SITE www.pub2.$DOMAIN "$(sed -n 's/^pub2 //p' "$DIR/targets")" &
 	PIDS="$PIDS $!"
 }
 

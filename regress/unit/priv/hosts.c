@@ -75,6 +75,27 @@ test_render(void **state)
 }
 
 static void
+test_render_aliases(void **state)
+{
+	struct hosts_entry e[] = {entry("10.0.0.1", "db"),
+	    entry("10.0.0.2", "nas"), entry("10.0.0.3", "nas.x.org")};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		e[i].domain[0] = "internal";
+		e[i].domain[1] = "x.org";
+	}
+	render("", e, 1, "10.0.0.1\tdb\tdb.internal\tdb.x.org" M("wgoverlay"));
+	/* The administrator's line wins over an alias, and so does a member's own name. */
+	render("192.0.2.1 a DB.Internal\n", e, 1,
+	    "192.0.2.1 a DB.Internal\n10.0.0.1\tdb\tdb.x.org" M("wgoverlay"));
+	render("", e + 1, 2,
+	    "10.0.0.2\tnas\tnas.internal" M(
+		"wgoverlay") "10.0.0.3\tnas.x.org" M("wgoverlay"));
+}
+
+static void
 test_render_foreign(void **state)
 {
 	struct hosts_entry e = entry("10.7.0.1", "node3");
@@ -639,11 +660,11 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_render),
-	    T(test_render_foreign), T(test_render_taken),
-	    T(test_render_spellings), T(test_unfit), T(test_render_hostile),
-	    T(test_render_many), F(test_write), F(test_no_file),
-	    F(test_link_in_the_way), F(test_repair), F(test_two_meshes),
-	    F(test_locked_elsewhere), F(test_bind_mount),
+	    T(test_render_aliases), T(test_render_foreign),
+	    T(test_render_taken), T(test_render_spellings), T(test_unfit),
+	    T(test_render_hostile), T(test_render_many), F(test_write),
+	    F(test_no_file), F(test_link_in_the_way), F(test_repair),
+	    F(test_two_meshes), F(test_locked_elsewhere), F(test_bind_mount),
 	    F(test_bind_mount_full), F(test_disk_full), F(test_read_only)};
 
 	return cmocka_run_group_tests_name("priv_hosts", tests, NULL, NULL);

@@ -707,7 +707,8 @@ hosts_send_request(const struct hosts_row *rows, size_t n)
 	fk.hosts_writes++;
 	if (fk.hosts_error != 0)
 		return 0;
-	fk.nhosts = n;
+	/* The last row is this host's own. */
+	fk.nhosts = n -= n > 0 && rows[n - 1].name[0] == '\0';
 	for (i = 0; i < n && i < 64; i++)
 		strlcpy(fk.hosts[i], rows[i].name, sizeof(fk.hosts[i]));
 	return 0;

@@ -131,6 +131,8 @@ json_t *host_route_conflict(const char *subject, const struct kernel_route *r);
 bool member_has_tunnel(const json_t *member);
 /* Returns a list of findings. */
 json_t *host_test_routes(const struct checkup *k);
+/* Returns a note, or NULL. */
+json_t *host_test_connectivity_check(const struct checkup *k);
 /* Returns the address that a program would try first; its length is 0 if there is none. */
 struct ipaddr host_lookup(const char *name);
 /* Returns a finding if the member's name should give a different address, or NULL. */

@@ -262,6 +262,8 @@ examine(struct run *r, json_t *report)
 	probes = task_finish(prober, r->started + PROBE_DEADLINE);
 	judge_pings(probes, found, json_object_get(report, "notes"));
 	judge_firewalls(probes, found, json_object_get(report, "notes"));
+	json_array_append_new(json_object_get(report, "notes"),
+	    host_test_connectivity_check(&r->checkup));
 	if (!r->is_trace && reply_number(probes, "skipped") > 0)
 		json_array_append_new(json_object_get(report, "notes"),
 		    finding_new(NOTE_NOT_PROBED,

@@ -19,8 +19,9 @@ static const struct {
 	const enum opt_id *options;
 } groups[] = {
     {"Routes, relay and phones", OPTIONS(O_ADVERTISE_ROUTES, O_NO_SNAT,
-	O_ACCEPT_ROUTES, O_ADVERTISE_EXIT_NODE, O_EXIT_NODE, O_DNS, O_GATEWAY,
-	O_RELAY, O_RELAY_RATE)},
+	O_ACCEPT_ROUTES, O_ADVERTISE_EXIT_NODE, O_EXIT_NODE, O_SHARE_EXIT_NODE,
+	O_GATEWAY, O_RELAY, O_RELAY_RATE)},
+    {"Names", OPTIONS(O_DNS, O_DOMAIN, O_NO_ETC_HOSTS, O_HOSTS_DOMAIN)},
     {"Keys and admission", OPTIONS(O_ADMIN_FILE, O_PASSPHRASE_FILE,
 	O_CLUSTER_KEY, O_CLUSTER_KEY_FILE, O_INIT, O_ADMIN_KEY, O_ADMISSION)},
     {"Access rules and preshared keys", OPTIONS(O_RULES_FILE, O_REQUIRE_RULES,
@@ -30,8 +31,7 @@ static const struct {
 	O_ALLOW_STATIC)},
     {"Interface and tunnels", OPTIONS(O_INTERFACE, O_MTU, O_KEEPALIVE,
 	O_HOLD_DOWN, O_FORGET_AFTER, O_KEEP_INTERFACE)},
-    {"This host", OPTIONS(O_NO_ETC_HOSTS, O_HOSTS_DOMAIN, O_METRICS,
-	O_LOG_LEVEL, O_USER)}};
+    {"This host", OPTIONS(O_METRICS, O_LOG_LEVEL, O_USER)}};
 /* clang-format on */
 #define GROUPS (sizeof(groups) / sizeof(groups[0]))
 

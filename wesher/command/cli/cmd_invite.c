@@ -41,6 +41,7 @@ prepare_invitation(
 		(ret = session_load_snapshot(s, name)) != 0))
 		return ret;
 	host_report_add_join_addrs(&s->host, s->snapshot);
+	this_host_domain(s->proxy.interface, s->snapshot->domain);
 	t->admins = s->plan.trusted;
 	saved_rules_read(s->proxy.interface, &rules);
 	/* The successor of a retired key may sign a lower version. */

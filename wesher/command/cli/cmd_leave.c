@@ -46,7 +46,7 @@ had_members_at_its_end(const char *interface)
 {
 	struct start_record r;
 
-	return hosts_each_entry(interface, NULL) ||
+	return hosts_each_entry(interface, NULL) == HAS_MEMBER_ENTRIES ||
 	       (start_record_load(&r, interface) &&
 		   value_eq(
 		       sources_value(&r.sources, O_NO_ETC_HOSTS), "true") &&
@@ -130,7 +130,8 @@ leave_main(struct conf *c, const struct options *o)
 	if (stop_daemon(c->interface) != 0)
 		return 1;
 	/* The daemon cannot remove its entries if wesher-hosts has died or hangs. */
-	return !c->no_etc_hosts && hosts_each_entry(c->interface, NULL)
+	return !c->no_etc_hosts &&
+		       hosts_each_entry(c->interface, NULL) != HAS_NO_ENTRY
 		   ? remove_leftovers(c, o)
 		   : 0;
 }
@@ -182,6 +183,6 @@ down_main(struct conf *c, const struct options *o)
 		return 1;
 	if (!d->is_running)
 		(void)tell_members_after_stop(c);
-	c->no_etc_hosts = !hosts_each_entry(c->interface, NULL);
+	c->no_etc_hosts = hosts_each_entry(c->interface, NULL) == HAS_NO_ENTRY;
 	return remove_leftovers(c, o);
 }

@@ -90,6 +90,7 @@ make_request(const struct proxy *p, const struct options *o, struct request *q)
 		return 1;
 	q->has_host = !o->records;
 	host_report_add_join_addrs(&r, q->snapshot);
+	this_host_domain(p->interface, q->snapshot->domain);
 	request_write(q, o->records, stdout);
 	if (o->records)
 		print_rules(p->interface);

@@ -31,6 +31,7 @@ check_and_apply(struct change *ch, const struct settings *edits)
 		return (int)result;
 	change_unlock(ch);
 	if (!ch->daemon.is_running) {
+		options_log_warnings(&ch->options);
 		fprintf(stderr,
 		    "saved in %s; `wesher up%s` starts the daemon\n",
 		    ch->on_disk.path, interface_option(ch->conf.interface));

@@ -143,6 +143,19 @@ host_test_routes(const struct checkup *k)
 	return found;
 }
 
+/* NetworkManager binds its test to the uplink, where the kill switch refuses it. */
+json_t *
+host_test_connectivity_check(const struct checkup *k)
+{
+	if (!(kernel_leftovers(k->interface) & LEFTOVER_KILL_SWITCH) ||
+	    !kernel_has_penalized_uplink())
+		return NULL;
+	return finding_new(NOTE_CONNECTIVITY_CHECK,
+	    reply_raw(k->status, "name"),
+	    "the kill switch blocks NetworkManager's connectivity check, so "
+	    "programs may take this host for offline");
+}
+
 struct ipaddr
 host_lookup(const char *name)
 {

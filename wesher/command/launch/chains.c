@@ -24,6 +24,13 @@ match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name)
 }
 
 void
+match_iface_prefix(struct nft *n, uint32_t key, const char *prefix)
+{
+	nft_load(n, "meta", key);
+	nft_cmp(n, NFT_CMP_EQ, prefix, strlen(prefix));
+}
+
+void
 rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
     const char *name)
 {

@@ -2,6 +2,8 @@
  * The nftables chains that redirect DNS queries: man/dns.md, How it works. resolv.conf is
  * not changed, so this works with every resolver and leaves nothing to undo after a crash.
  */
+#include <net/if_arp.h>
+
 #include <string.h>
 
 #include "wesher/shared/formats/formats.h"
@@ -13,8 +15,12 @@
 /* Each of these sets is a flag, which is set while it contains the packet's family. */
 #define READY_SET	   "dns_ready"
 #define DROPPED_SET	   "dns_dropped"
+#define REFUSED_SET	   "neighbour_refused"
 #define DROPPED_TIMEOUT_MS (120 * 1000)
-#define TYPE_NFPROTO	   2 /* nft(8) prints the elements by this type. */
+
+/* The servers that a recursive resolver has just asked by UDP. */
+static const char *const authorities[] = {"dns_asked4", "dns_asked6"};
+#define AUTHORITY_TIMEOUT_MS (10 * 1000)
 
 #define CONTAINERS_CHAIN  "dns_containers"
 #define UDP_LENGTH_OFFSET 4
@@ -28,31 +34,32 @@ static const uint8_t transports[] = {IPPROTO_UDP, IPPROTO_TCP};
 static const struct ipnet unique_local = {{16, {0xfc}}, 7};
 
 static void
-accept_links_named(struct nft *n, const char *c, const char *prefix)
+sort_links_named(struct nft *n, const char *c, uint32_t side,
+    const char *prefix, const char *to)
 {
 	nft_rule(n, c);
-	nft_load(n, "meta", OIF);
-	nft_cmp(n, NFT_CMP_EQ, prefix, strlen(prefix));
-	accept_packet(n);
+	match_iface_prefix(n, side, prefix);
+	nft_verdict(n, to == NULL ? NF_ACCEPT : NFT_GOTO, to);
 }
 
-/* Accept queries for this host's containers. An uplink can be a bridge too, so a network of
- * Docker Compose needs both its usual name, "br-" and a hexadecimal id, and its usual addresses. */
-static void
-containers_chain(struct nft *n)
+/* An uplink can be a bridge too, so a network of Docker Compose needs both its usual name,
+ * "br-" and a hexadecimal id, and its usual addresses. */
+void
+containers_chain(struct nft *n, const char *c, uint32_t side, const char *to)
 {
 	static const struct ipnet docker_pool = {{4, {172, 16}}, 12};
-	const char *digit;
+	const char *digit,
+	    *compose = side == OIF ? "dns_compose" : "dns_from_compose";
 
-	nft_chain(n, "dns_compose", NULL, 0, 0);
+	nft_chain(n, compose, NULL, 0, 0);
 	for (digit = "0123456789abcdef"; *digit != '\0'; digit++)
-		accept_links_named(
-		    n, "dns_compose", (char[]){'b', 'r', '-', *digit, '\0'});
-	nft_chain(n, CONTAINERS_CHAIN, NULL, 0, 0);
-	accept_links_named(n, CONTAINERS_CHAIN, "docker");
-	accept_links_named(n, CONTAINERS_CHAIN, "podman");
-	rule_for_nets(n, CONTAINERS_CHAIN, true, &docker_pool, 1);
-	nft_verdict(n, NFT_JUMP, "dns_compose");
+		sort_links_named(n, compose, side,
+		    (char[]){'b', 'r', '-', *digit, '\0'}, to);
+	nft_chain(n, c, NULL, 0, 0);
+	sort_links_named(n, c, side, "docker", to);
+	sort_links_named(n, c, side, "podman", to);
+	rule_for_nets(n, c, side == OIF, &docker_pool, 1);
+	nft_verdict(n, NFT_JUMP, compose);
 }
 
 static void
@@ -73,7 +80,7 @@ kill_switch_dns(struct nft *n, const char *c, const struct policy *pol)
 	const struct ipaddr *dns = &pol->ranges.dns;
 	size_t i;
 
-	containers_chain(n);
+	containers_chain(n, CONTAINERS_CHAIN, OIF, NULL);
 	accept_container_queries(n, c);
 	/*
 	 * The output hook still sees the interface from before the redirection.
@@ -102,14 +109,15 @@ kill_switch_dns(struct nft *n, const char *c, const struct policy *pol)
 }
 
 static void
-declare_flag(struct nft *n, const char *set, uint32_t timeout_ms)
+declare_set(struct nft *n, const char *set, enum key_type type, uint32_t len,
+    uint32_t timeout_ms)
 {
 	const uint32_t timeout[2] = {0, htonl(timeout_ms)};
 
 	nft_message(n, NFT_MSG_NEWSET, NLM_F_CREATE);
 	nft_str(n, NFTA_SET_NAME, set);
-	nft_u32(n, NFTA_SET_KEY_TYPE, TYPE_NFPROTO);
-	nft_u32(n, NFTA_SET_KEY_LEN, 1);
+	nft_u32(n, NFTA_SET_KEY_TYPE, type);
+	nft_u32(n, NFTA_SET_KEY_LEN, len);
 	nft_u32(n, NFTA_SET_ID, ++n->set);
 	nft_u32(n, NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
 	nft_attr(n, NFTA_SET_TIMEOUT, timeout, sizeof(timeout));
@@ -141,6 +149,12 @@ match_flag(struct nft *n, const char *set, bool on)
 	nft_str(n, NFTA_LOOKUP_SET, set);
 	nft_u32(n, NFTA_LOOKUP_SREG, NFT_REG_1);
 	nft_u32(n, NFTA_LOOKUP_FLAGS, on ? 0 : NFT_LOOKUP_F_INV);
+}
+
+void
+match_stopped_forwarder(struct nft *n)
+{
+	match_flag(n, READY_SET, false);
 }
 
 static struct port_range
@@ -176,6 +190,11 @@ protect_port(struct nft *n, const struct policy *pol, uid_t user)
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
 	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
 	accept_packet(n);
+	if (has_domains(&pol->ranges.domains)) {
+		nft_rule(n, c);
+		match_caught_query(n, pol, NFT_CMP_EQ);
+		accept_packet(n);
+	}
 	nft_chain(n, "dns_own", "filter", NF_INET_LOCAL_OUT, MANGLE);
 	for (i = 0; i < sizeof(transports); i++) {
 		nft_rule(n, c);
@@ -195,7 +214,7 @@ protect_port(struct nft *n, const struct policy *pol, uid_t user)
 static void
 track_readiness(struct nft *n, const struct policy *pol, uid_t user)
 {
-	declare_flag(n, READY_SET, DNS_READY_TIMEOUT_MS);
+	declare_set(n, READY_SET, TYPE_NFPROTO, 1, DNS_READY_TIMEOUT_MS);
 	rule_for_signal(n, pol, user, DNS_SIGNAL_READY);
 	change_flag(n, READY_SET, true);
 	rule_for_signal(n, pol, user, DNS_SIGNAL_NOT_READY);
@@ -208,7 +227,7 @@ detect_firewall(struct nft *n, const struct policy *pol, uid_t user)
 {
 	int is_before;
 
-	declare_flag(n, DROPPED_SET, DROPPED_TIMEOUT_MS);
+	declare_set(n, DROPPED_SET, TYPE_NFPROTO, 1, DROPPED_TIMEOUT_MS);
 	for (is_before = 0; is_before < 2; is_before++) {
 		const char *c = is_before ? "dns_arrived" : "dns_passed";
 
@@ -220,6 +239,18 @@ detect_firewall(struct nft *n, const struct policy *pol, uid_t user)
 	}
 	rule_for_signal(n, pol, user, DNS_SIGNAL_FIREWALL_TEST);
 	match_flag(n, DROPPED_SET, true);
+	nft_verdict(n, NF_DROP, NULL);
+}
+
+/* The gossip process cannot read the table, so it asks for this flag with a signal. */
+static void
+detect_refused_neighbours(struct nft *n, const struct policy *pol, uid_t user)
+{
+	declare_set(n, REFUSED_SET, TYPE_NFPROTO, 1, DROPPED_TIMEOUT_MS);
+	nft_rule(n, NEIGHBOUR_CHAIN);
+	change_flag(n, REFUSED_SET, true);
+	rule_for_signal(n, pol, user, DNS_SIGNAL_NEIGHBOUR_TEST);
+	match_flag(n, REFUSED_SET, true);
 	nft_verdict(n, NF_DROP, NULL);
 }
 
@@ -253,7 +284,7 @@ bypass_stopped_forwarder(struct nft *n, const struct policy *pol)
 	for (i = 0; i < sizeof(transports); i++) {
 		rule_for_service(n, pol, transports[i]);
 		if (pol->dns_port != 0)
-			match_flag(n, READY_SET, false);
+			match_stopped_forwarder(n);
 		load_value(n, NFT_REG_1, to->b, to->len);
 		translate_destination(n, to->len);
 	}
@@ -264,6 +295,14 @@ bypass_stopped_forwarder(struct nft *n, const struct policy *pol)
 	nft_attr(n, NFTA_CT_DIRECTION, &(uint8_t){IP_CT_DIR_ORIGINAL}, 1);
 	nft_cmp(n, NFT_CMP_EQ, service.b, service.len);
 	nft_expr(n, "masq");
+}
+
+void
+redirect_to_port(struct nft *n, uint16_t port)
+{
+	load_value(n, NFT_REG_1, &(uint16_t){htons(port)}, 2);
+	nft_expr(n, "redir");
+	nft_u32(n, NFTA_REDIR_REG_PROTO_MIN, NFT_REG_1);
 }
 
 /* The host's own port 53 stays free for a different nameserver. */
@@ -277,9 +316,7 @@ serve_members(struct nft *n, const struct policy *pol)
 		bypass_stopped_forwarder(n, pol);
 	for (i = 0; pol->dns_port != 0 && i < sizeof(transports); i++) {
 		rule_for_service(n, pol, transports[i]);
-		load_value(n, NFT_REG_1, &(uint16_t){htons(pol->dns_port)}, 2);
-		nft_expr(n, "redir");
-		nft_u32(n, NFTA_REDIR_REG_PROTO_MIN, NFT_REG_1);
+		redirect_to_port(n, pol->dns_port);
 	}
 }
 
@@ -302,7 +339,7 @@ direct_chain(struct nft *n, const struct ipaddr *to)
 
 /* The new destination is the packet's source, because a socket that is bound to the
  * uplink cannot reach loopback. */
-static void
+void
 redirect_to_forwarder(struct nft *n, const char *c, uint16_t port)
 {
 	size_t i;
@@ -339,17 +376,32 @@ accept_mesh_queries(
 	}
 }
 
-/* A recursive resolver must reach the authoritative servers. The kill switch keeps its
- * queries in the tunnel. */
+/* A recursive resolver must reach the authoritative servers, and again by TCP if an
+ * answer is long. The kill switch keeps its queries in the tunnel. */
 static void
 accept_iterative_queries(struct nft *n, const char *c)
 {
-	nft_rule(n, c);
-	nft_match_port(n, IPPROTO_UDP, true, dns_port);
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, DNS_FLAGS_OFFSET, 1);
-	mask_bits(n, &(uint8_t){RECURSION_DESIRED}, 1);
-	nft_cmp(n, NFT_CMP_EQ, &(uint8_t){0}, 1);
-	accept_packet(n);
+	int v6;
+
+	for (v6 = 0; v6 < 2; v6++) {
+		nft_rule(n, c);
+		nft_match_port(n, IPPROTO_UDP, true, dns_port);
+		nft_payload(
+		    n, NFT_PAYLOAD_TRANSPORT_HEADER, DNS_FLAGS_OFFSET, 1);
+		mask_bits(n, &(uint8_t){RECURSION_DESIRED}, 1);
+		nft_cmp(n, NFT_CMP_EQ, &(uint8_t){0}, 1);
+		nft_load_addr(n, v6 ? 16 : 4, true);
+		flow_update(n, authorities[v6]);
+		accept_packet(n);
+
+		nft_rule(n, c);
+		nft_match_port(n, IPPROTO_TCP, true, dns_port);
+		nft_load_addr(n, v6 ? 16 : 4, true);
+		nft_expr(n, "lookup");
+		nft_str(n, NFTA_LOOKUP_SET, authorities[v6]);
+		nft_u32(n, NFTA_LOOKUP_SREG, NFT_REG_1);
+		accept_packet(n);
+	}
 }
 
 /* A query that can do without the forwarder goes there only while it is ready. */
@@ -366,16 +418,16 @@ redirect_own_queries(struct nft *n, const struct policy *pol, uid_t user)
 	accept_packet(n);
 	accept_mesh_queries(n, c, pol, true);
 	accept_container_queries(n, c);
+	accept_iterative_queries(n, c);
 	if (pol->ranges.dns.len != 0) {
 		nft_rule(n, c);
 		if (pol->dns_port != 0)
-			match_flag(n, READY_SET, false);
+			match_stopped_forwarder(n);
 		nft_verdict(n, NFT_JUMP, "dns_direct");
 	} else {
 		rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
-		match_flag(n, READY_SET, false);
+		match_stopped_forwarder(n);
 		accept_packet(n);
-		accept_iterative_queries(n, c);
 	}
 	if (pol->dns_port != 0)
 		redirect_to_forwarder(n, c, pol->dns_port);
@@ -411,11 +463,11 @@ redirect_forwarded_queries(struct nft *n, const struct policy *pol)
 	if (kernel_tells_link_kinds())
 		accept_bridged_queries(n, c);
 	accept_mesh_queries(n, c, pol, false);
+	accept_iterative_queries(n, c);
 	if (pol->ranges.dns.len == 0) {
 		nft_rule(n, c);
-		match_flag(n, READY_SET, false);
+		match_stopped_forwarder(n);
 		accept_packet(n);
-		accept_iterative_queries(n, c);
 	}
 	nft_rule(n, c);
 	nft_verdict(n, NFT_JUMP, "dns_direct");
@@ -435,21 +487,35 @@ guard_direct_queries(struct nft *n, const struct policy *pol, uid_t user,
 	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
 	nft_expr(n, "masq");
 
+	nft_chain(n, c = "dns_outside", NULL, 0, 0);
+	if (in_private_nets(to)) {
+		/* With PPP or a modem, every address is its own next hop. */
+		nft_rule(n, c);
+		nft_load(n, "meta", NFT_META_OIFTYPE);
+		nft_cmp(n, NFT_CMP_EQ, &(uint16_t){ARPHRD_ETHER}, 2);
+		nft_load(
+		    n, "rt", to->len == 4 ? NFT_RT_NEXTHOP4 : NFT_RT_NEXTHOP6);
+		nft_cmp(n, NFT_CMP_EQ, to->b, to->len);
+		accept_packet(n);
+	}
+	nft_rule(n, c);
+	nft_verdict(n, NF_DROP, NULL);
+
 	nft_chain(n, c = "dns_guard", "filter", NF_INET_POST_ROUTING, FILTER);
 	nft_rule(n, c);
 	match_user(n, user);
 	accept_packet(n);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	accept_packet(n);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
+	accept_packet(n);
 	for (i = 0; i < sizeof(transports); i++) {
-		rule_for_iface(n, c, OIF, NFT_CMP_NEQ, pol->interface);
+		nft_rule(n, c);
 		match_destination(n, to);
 		nft_match_port(n, transports[i], true, dns_port);
-		if (in_private_nets(to)) {
-			nft_load(n, "rt",
-			    to->len == 4 ? NFT_RT_NEXTHOP4 : NFT_RT_NEXTHOP6);
-			nft_cmp(n, NFT_CMP_NEQ, to->b, to->len);
-		} else
+		if (!in_private_nets(to))
 			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-		nft_verdict(n, NF_DROP, NULL);
+		nft_verdict(n, NFT_GOTO, "dns_outside");
 	}
 }
 
@@ -460,6 +526,8 @@ exit_user_chains(struct nft *n, const struct policy *pol, uid_t user)
 				     ? pol->ranges.dns
 				     : dns_service_addr(pol->overlay.ip.len);
 
+	declare_set(n, authorities[0], TYPE_IPV4, 4, AUTHORITY_TIMEOUT_MS);
+	declare_set(n, authorities[1], TYPE_IPV6, 16, AUTHORITY_TIMEOUT_MS);
 	direct_chain(n, &to);
 	redirect_own_queries(n, pol, user);
 	redirect_forwarded_queries(n, pol);
@@ -474,14 +542,20 @@ dns_chains(struct nft *n, const struct policy *pol, uid_t user)
 	if (pol->dns_port != 0)
 		protect_port(n, pol, user);
 	if (pol->dns_port != 0 &&
-	    (r->uses_exit_node || has_direct_nameserver(pol)))
+	    (r->uses_exit_node || has_direct_nameserver(pol) ||
+		r->domains.members[0] != '\0'))
 		track_readiness(n, pol, user);
+	if (pol->dns_port != 0 && has_domains(&r->domains))
+		domain_chains(n, pol, user);
 	if ((pol->dns_port != 0 || r->dns.len != 0) &&
 	    (r->is_exit_node || r->is_gateway)) {
 		serve_members(n, pol);
 		if (pol->dns_port != 0 && can_clear_flags())
 			detect_firewall(n, pol, user);
 	}
+	if (pol->dns_port != 0 && r->uses_exit_node &&
+	    r->sharing != SHARE_ALWAYS)
+		detect_refused_neighbours(n, pol, user);
 	if (r->uses_exit_node && (pol->dns_port != 0 || r->dns.len != 0))
 		exit_user_chains(n, pol, user);
 }

@@ -243,10 +243,56 @@ route_published_ports(struct nft *n, const char *interface)
 	replace_mark(n, PACKET, mark, 0);
 }
 
+/* Mark a packet that the main table would send back to the link that it came from. */
+static void
+mark_neighbours(
+    struct nft *n, const char *c, int32_t priority, const struct policy *pol)
+{
+	const uint32_t mark = mesh_number(pol->interface);
+
+	nft_chain(n, c, "filter", NF_INET_PRE_ROUTING, priority);
+	rule_for_iface(n, c, IIF, NFT_CMP_NEQ, pol->interface);
+	if (pol->ranges.sharing == SHARE_WIRED)
+		match_iface_prefix(n, IIF, "wl");
+	nft_match(n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_ORIGINAL);
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_EQ, RTN_UNICAST);
+	replace_mark(n, PACKET, 0, mark);
+	load_route(n, NFTA_FIB_F_DADDR | NFTA_FIB_F_MARK | NFTA_FIB_F_IIF,
+	    NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
+	replace_mark(n, PACKET, mark, 0);
+}
+
+/*
+ * A neighbour on the uplink can make this host its gateway. Its packets are marked before
+ * and after the redirection of DNS. The mark selects the main table, and the kill switch then
+ * refuses them; those that a route leads into the tunnel all the same are dropped here.
+ */
+static void
+refuse_neighbours(struct nft *n, const struct policy *pol)
+{
+	const uint32_t mark = mesh_number(pol->interface);
+	const char *const c = "neighbours_drop";
+
+	mark_neighbours(n, "neighbours_early", MANGLE, pol);
+	mark_neighbours(n, "neighbours_late", FILTER, pol);
+	nft_chain(n, NEIGHBOUR_CHAIN, NULL, 0, 0);
+	nft_chain(n, c, "filter", NF_INET_FORWARD, RAW - 1);
+	nft_rule(n, c);
+	match_mark(n, PACKET, mark);
+	nft_match(n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_ORIGINAL);
+	nft_verdict(n, NFT_JUMP, NEIGHBOUR_CHAIN);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	match_mark(n, PACKET, mark);
+	nft_verdict(n, NF_DROP, NULL);
+}
+
 void
 exit_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
 	masquerade_for_exit(n, pol);
 	route_published_ports(n, pol->interface);
+	if (pol->ranges.sharing != SHARE_ALWAYS)
+		refuse_neighbours(n, pol);
 	kill_switch(n, pol, user);
 }

@@ -1,15 +1,6 @@
 /* The nftables sets in which packets record their flows. */
 #include "wesher/command/launch/launch_int.h"
 
-/* nft(8) prints a set's key by these types, which have six bits each. */
-enum {
-	TYPE_IPV4 = 7,
-	TYPE_IPV6 = 8,
-	TYPE_PROTOCOL = 12,
-	TYPE_PORT = 13,
-	TYPE_BITS = 6
-};
-
 void
 flow_set(struct nft *n, const char *name, const struct flow_limits *limits,
     uint8_t addrlen, bool has_port)

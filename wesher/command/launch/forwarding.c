@@ -248,8 +248,10 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
 	const struct route_options *r = &pol->ranges;
 
-	if (!host_forwards(r) && !r->uses_exit_node)
+	if (!host_forwards(r) && !r->uses_exit_node) {
+		dns_chains(n, pol, user);
 		return;
+	}
 	nft_chain(n, "clamp_mss", "filter", NF_INET_FORWARD, MANGLE);
 	clamp_mss(n, pol->interface, IIF);
 	clamp_mss(n, pol->interface, OIF);

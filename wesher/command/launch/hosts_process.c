@@ -56,9 +56,13 @@ static void
 prepare_setup(
     const struct policy *pol, struct hosts_setup *s, int fds[HOSTS_FD_END])
 {
+	const char *domain = pol->ranges.domains.members;
+
 	s->overlay = pol->overlay;
 	strlcpy(s->interface, pol->interface, sizeof(s->interface));
 	strlcpy(s->domains, pol->hosts_domains, sizeof(s->domains));
+	strlcpy(s->alias_domain, strcmp(domain, MESH_DOMAIN) != 0 ? domain : "",
+	    sizeof(s->alias_domain));
 	strlcpy(s->own_name, pol->hostname, sizeof(s->own_name));
 	fds[HOSTS_FD_DIR] = owned_hosts_dir(ETC_DIR, s->file);
 	/* Only root may open the lock file, because whoever can open it can
@@ -96,13 +100,23 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 			close(fds[fd]);
 }
 
-bool
+/* This host's line has no other name than the one in MESH_DOMAIN. */
+static bool
+is_own_entry(const char *line)
+{
+	int end = 0;
+
+	(void)sscanf(line, "%*s %*[^.\t]." MESH_DOMAIN " #%n", &end);
+	return end != 0;
+}
+
+enum hosts_entries
 hosts_each_entry(const char *interface, hosts_visit *visit)
 {
 	char name[NAME_MAX + 1], *text, *rest, *line;
 	const int dir = owned_hosts_dir(ETC_DIR, name);
 	const char *mark;
-	bool has_any = false;
+	enum hosts_entries found = HAS_NO_ENTRY;
 	struct ipaddr addr;
 	struct stat st;
 	size_t len;
@@ -113,12 +127,14 @@ hosts_each_entry(const char *interface, hosts_visit *visit)
 		if ((mark = strstr(line, HOSTS_MARK)) == NULL ||
 		    strcmp(mark + strlen(HOSTS_MARK), interface) != 0)
 			continue;
-		has_any = true;
+		if (found != HAS_MEMBER_ENTRIES)
+			found = is_own_entry(line) ? HAS_OWN_ENTRY
+						   : HAS_MEMBER_ENTRIES;
 		if (visit != NULL &&
 		    ipaddr_parse(strsep(&line, " \t"), &addr) == 0)
 			visit(interface, &addr);
 	}
 	free(text);
 	close(dir);
-	return has_any;
+	return found;
 }

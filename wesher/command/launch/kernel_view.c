@@ -10,6 +10,8 @@
 
 /* The metrics of a mesh count down from its number: wesher-priv(8), Accepted prefixes. */
 #define METRICS_PER_MESH 3
+/* NetworkManager adds this to the metric of a link that has failed its connectivity check. */
+#define CONNECTIVITY_PENALTY 20000
 
 static void
 read_route(struct netlink_data d, void *arg)
@@ -44,6 +46,32 @@ kernel_route_to(const struct ipaddr *to, uint32_t uid)
 	netlink_put(&r, RTA_UID, &uid, sizeof(uid));
 	(void)netlink_send(NETLINK_ROUTE, &r, read_route, &route);
 	return route;
+}
+
+static void
+note_penalized_route(struct netlink_data d, void *found)
+{
+	struct rtmsg m;
+	uint32_t metric;
+
+	if (!netlink_take(&d, &m, sizeof(m)) || m.rtm_dst_len != 0 ||
+	    m.rtm_table != RT_TABLE_MAIN)
+		return;
+	netlink_get(d, RTA_PRIORITY, &metric, sizeof(metric));
+	if (metric >= CONNECTIVITY_PENALTY && metric < 2 * CONNECTIVITY_PENALTY)
+		*(bool *)found = true;
+}
+
+bool
+kernel_has_penalized_uplink(void)
+{
+	const struct rtmsg m = {.rtm_family = AF_INET};
+	struct netlink_request r;
+	bool found = false;
+
+	netlink_begin(&r, RTM_GETROUTE, NLM_F_DUMP, &m, sizeof(m));
+	(void)netlink_send(NETLINK_ROUTE, &r, note_penalized_route, &found);
+	return found;
 }
 
 struct route_search {

@@ -74,10 +74,10 @@ int guard_load(const struct conf *c);
 
 /* hosts_process.c */
 
-/* Call visit(), unless it is NULL, for each /etc/hosts entry of that mesh. Returns whether
- * there are any. */
+enum hosts_entries { HAS_NO_ENTRY, HAS_OWN_ENTRY, HAS_MEMBER_ENTRIES };
+/* Call visit(), unless it is NULL, for each /etc/hosts entry of that mesh. */
 typedef void hosts_visit(const char *interface, const struct ipaddr *addr);
-bool hosts_each_entry(const char *interface, hosts_visit *visit);
+enum hosts_entries hosts_each_entry(const char *interface, hosts_visit *visit);
 
 /* kernel_view.c */
 
@@ -90,6 +90,9 @@ struct kernel_route {
 
 /* Where would a packet of that user go? */
 struct kernel_route kernel_route_to(const struct ipaddr *to, uint32_t uid);
+
+/* Has NetworkManager marked a default route as not reaching the internet? */
+bool kernel_has_penalized_uplink(void);
 
 #define LEFTOVER_INTERFACE   0x01
 #define LEFTOVER_ROUTES	     0x02

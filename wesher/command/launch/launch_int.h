@@ -51,6 +51,8 @@ void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the part of those chains that --exit-node needs. */
 void exit_chains(struct nft *n, const struct policy *pol, uid_t user);
 #define KILL_SWITCH_CHAIN "guard"
+/* The packets that --share-exit-node refuses pass this chain first. */
+#define NEIGHBOUR_CHAIN "neighbour"
 /* Write only the kill switch. It needs the chains "refuse" and NFT_OWN_CHAIN. */
 void kill_switch(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the part that redirects DNS queries. */
@@ -65,12 +67,39 @@ void filter_chains(struct nft *n, const struct conf *conf);
 /* Add the chain "refuse", which answers with a reset or an ICMP error. */
 void refuse_chain(struct nft *n);
 
+/* dns_chains.c, domain_chains.c */
+
+/* Write the chains that send queries for the domains of --domain to the forwarder. */
+void domain_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Compare the packet's conntrack zone with that of such queries. */
+void match_caught_query(struct nft *n, const struct policy *pol, uint32_t op);
+/* Add a chain that goes to the chain `to` if a container is on that side, IIF or OIF. If
+ * `to` is NULL, it accepts. */
+void
+containers_chain(struct nft *n, const char *c, uint32_t side, const char *to);
+/* Match while the forwarder sends no heartbeat. */
+void match_stopped_forwarder(struct nft *n);
+/* Add the rules that redirect this host's own queries. */
+void redirect_to_forwarder(struct nft *n, const char *c, uint16_t port);
+/* End a rule by redirecting a packet that has arrived. */
+void redirect_to_port(struct nft *n, uint16_t port);
+
 /* forward_counters.c */
 
 /* Write the chains that show whether a firewall drops what a router forwards. */
 void forward_counter_chains(struct nft *n, const struct policy *pol);
 
 /* flow_sets.c */
+
+/* nft(8) prints a set's key by these types, which have TYPE_BITS each. */
+enum key_type {
+	TYPE_NFPROTO = 2,
+	TYPE_IPV4 = 7,
+	TYPE_IPV6,
+	TYPE_PROTOCOL = 12,
+	TYPE_PORT
+};
+#define TYPE_BITS 6
 
 struct flow_limits {
 	uint32_t size;
@@ -101,6 +130,7 @@ enum { RAW = -300, MANGLE = -150, DSTNAT = -100, FILTER = 0, SRCNAT = 100 };
 #define IIF NFT_META_IIFNAME
 #define OIF NFT_META_OIFNAME
 void match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name);
+void match_iface_prefix(struct nft *n, uint32_t key, const char *prefix);
 void match_ct_bit(struct nft *n, uint32_t key, uint32_t bit);
 void load_value(struct nft *n, uint32_t reg, const void *p, size_t len);
 void mask_bits(struct nft *n, const void *bits, size_t len);

@@ -142,8 +142,8 @@ listen_fallback(const struct conf *c, uint16_t *port)
 static bool
 runs_dns_forwarder(const struct route_options *r)
 {
-	if (r->no_dns ||
-	    !(r->uses_exit_node || r->is_exit_node || r->is_gateway))
+	if (r->no_dns || !(r->uses_exit_node || r->is_exit_node ||
+			     r->is_gateway || has_domains(&r->domains)))
 		return false;
 	if (kernel_is_at_least("5.7"))
 		return true;

@@ -49,7 +49,7 @@ prefixes_are_valid(const struct route_options *r, const struct ipnet *overlay)
 		    !prefix_is_routable(
 			real_network(r, &r->advertised[i]), overlay))
 			return false;
-	return is_addr(&r->dns);
+	return is_addr(&r->dns) && r->domains.n <= SPLIT_DOMAINS_MAX;
 }
 
 const char *

@@ -152,7 +152,7 @@ static void
 warn_of_dropped_routes(struct sources s, const struct settings *edits)
 {
 	static const enum opt_id lists[] = {
-	    O_ADVERTISE_ROUTES, O_ACCEPT_ROUTES};
+	    O_ADVERTISE_ROUTES, O_ACCEPT_ROUTES, O_DOMAIN};
 	size_t i;
 
 	(void)config_parse(&s.file);
@@ -352,7 +352,9 @@ change_check_running(struct change *ch, const struct settings *edits)
 			return refuse_fixed(ch, id);
 		ch->leaves_first = true;
 	}
-	if (ch->leaves_first)
+	/* Behind a captive portal, no member has answered since the boot. */
+	if (ch->leaves_first ||
+	    ((saved & SAVED_HAS_EXIT_NODES) && !(health & HEALTH_JOINED)))
 		return 0;
 	if (value_eq(edits->value[O_EXIT_NODE], "") ||
 	    value_eq(edits->value[O_EXIT_NODE],

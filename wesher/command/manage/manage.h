@@ -83,11 +83,12 @@ void preflight(const struct conf *next, const struct options *o);
 
 /* saved_state.c */
 
-#define SAVED_EXISTS	  0x01 /* also if it is damaged, or of Go wesher */
-#define SAVED_HAS_MEMBERS 0x02
-#define SAVED_HAS_KEY	  0x04 /* It knows a cluster key of c. */
-#define SAVED_HAS_SEED	  0x08 /* It has the identity from c's invitation. */
-#define SAVED_IS_UNUSED	  0x10 /* It has no member and no device. */
+#define SAVED_EXISTS	     0x01 /* also if it is damaged, or of Go wesher */
+#define SAVED_HAS_MEMBERS    0x02
+#define SAVED_HAS_KEY	     0x04 /* It knows a cluster key of c. */
+#define SAVED_HAS_SEED	     0x08 /* It has the identity from c's invitation. */
+#define SAVED_IS_UNUSED	     0x10 /* It has no member and no device. */
+#define SAVED_HAS_EXIT_NODES 0x20 /* It has each member of c's --exit-node. */
 
 /* Returns these bits about the state file. A child reads it, after wiping `secrets`. */
 unsigned

@@ -15,9 +15,22 @@ struct question {
 	const char *user, *path;
 	unsigned nkeys;
 	uint8_t keys[CONF_KEYS][CLUSTER_KEY_LEN], seed[crypto_sign_SEEDBYTES];
+	struct route_options routes;
 	const void *secrets;
 	size_t len;
 };
+
+static bool
+has_exit_nodes(const struct state *s, const struct route_options *r)
+{
+	size_t i;
+
+	for (i = 0; i < r->n; i++)
+		if (r->v[i].net.bits == 0 &&
+		    state_find_node(s, r->v[i].from) == NULL)
+			return false;
+	return true;
+}
 
 static unsigned
 read_state(void *arg)
@@ -41,6 +54,7 @@ read_state(void *arg)
 		has_key |= is_known_cluster_key(&s, q->keys[i]);
 	return SAVED_EXISTS | (s.nnodes > 0 ? SAVED_HAS_MEMBERS : 0) |
 	       (has_key ? SAVED_HAS_KEY : 0) |
+	       (has_exit_nodes(&s, &q->routes) ? SAVED_HAS_EXIT_NODES : 0) |
 	       (s.nnodes + s.devices.n == 0 ? SAVED_IS_UNUSED : 0) |
 	       (memcmp(s.signing_seed, q->seed, sizeof(q->seed)) == 0
 		       ? SAVED_HAS_SEED
@@ -53,6 +67,7 @@ saved_state_inspect(const struct conf *c, const void *secrets, size_t len)
 	const char *dir = pool_printf(STATE_DIR "/%s", c->interface);
 	struct question q = {.user = pool_printf("%s", c->user),
 	    .path = pool_printf("%s/" STATE_FILE, dir),
+	    .routes = c->ranges,
 	    .secrets = secrets,
 	    .len = len};
 	int bits = 0;

@@ -50,13 +50,14 @@ invitation_to_json(const struct conf *c)
 	const struct conf_invitation *inv = &c->invitation;
 	const bool is_ticket = inv->ticket.sig.kind == RECORD_TICKET;
 	char admins[ADMINS_TEXT], net[IPNET_STRLEN], ticket[RECORD_BASE64];
+	const char *domain = c->ranges.domains.members;
 	json_t *join = json_array();
 	uint32_t i;
 
 	for (i = 0; i < c->njoin; i++)
 		json_array_append_new(join, json_string(c->join[i]));
 	/* clang-format off */
-	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:s*}",
 	    "key", c->nkeys > 0 ? base64_to_json(c->keys[0], CLUSTER_KEY_LEN) : NULL,
 	    "admins", admins_str(&c->admins, admins),
 	    "join", join,
@@ -71,7 +72,8 @@ invitation_to_json(const struct conf *c)
 	    "wgport", port_to_json(c->wireguard_port),
 	    "rules", c->required_rules != 0 ? json_integer(c->required_rules) : NULL,
 	    "static", c->allow_static ? json_true() : NULL,
-	    "first", inv->has_first_admins ? json_true() : NULL);
+	    "first", inv->has_first_admins ? json_true() : NULL,
+	    "domain", domain[0] != '\0' ? domain : NULL);
 	/* clang-format on */
 }
 
@@ -170,7 +172,8 @@ invitation_from_json(const json_t *doc, struct conf *c)
 {
 	struct conf_invitation *inv = &c->invitation;
 	const char *admins = get_string(doc, "admins"),
-		   *net = get_string(doc, "net");
+		   *net = get_string(doc, "net"),
+		   *domain = get_string(doc, "domain");
 	const bool has_mesh = get_bytes(doc, "mesh", c->mesh, MESH_ID_LEN);
 
 	c->nkeys = get_bytes(doc, "key", c->keys[0], CLUSTER_KEY_LEN);
@@ -188,6 +191,8 @@ invitation_from_json(const json_t *doc, struct conf *c)
 	       get_name(doc, "by", inv->by) &&
 	       get_bytes(doc, "secret", inv->secret, INVITE_SECRET_LEN) &&
 	       (net == NULL || value_overlay(net, &c->overlay) == 0) &&
+	       (domain == NULL || value_domain(domain, strlen(domain),
+				      c->ranges.domains.members)) &&
 	       get_join_hosts(json_object_get(doc, "join"), c) &&
 	       get_ticket(doc, c);
 }

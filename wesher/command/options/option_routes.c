@@ -1,7 +1,8 @@
 /*
- * Parses --advertise-routes, --accept-routes and --exit-node. A list may be long, so
- * an error names the item that is wrong.
+ * Parses --advertise-routes, --accept-routes, --exit-node and --domain. A list may be long,
+ * so an error names the item that is wrong.
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -144,21 +145,77 @@ add_exit_node(const char *s, struct route_options *r, char *why, size_t len)
 		   : add_accepted_prefix(r, &g, why, len);
 }
 
+bool
+value_domain(const char *s, size_t len, char out[DOMAIN_SIZE])
+{
+	size_t i;
+
+	if (len > 0 && s[len - 1] == '.')
+		len--;
+	if (len >= DOMAIN_SIZE)
+		return false;
+	for (i = 0; i < len; i++)
+		out[i] = (char)tolower((unsigned char)s[i]);
+	out[len] = '\0';
+	return strchr(out, ',') == NULL && check_domains(out);
+}
+
+/* Parse DOMAIN or DOMAIN=ADDR. */
+static int
+add_domain(const char *s, struct route_options *r, char *why, size_t len)
+{
+	struct dns_domains *d = &r->domains;
+	const char *addr = strchr(s, '=');
+	struct split_domain new = {0};
+	unsigned i;
+
+	if (!value_domain(s, strcspn(s, "="), new.name))
+		return FAIL("expected a domain like mesh.example.com, of up to "
+			    "63 characters");
+	if (addr == NULL && d->members[0] != '\0')
+		return FAIL("the members have one domain; give the others as "
+			    "DOMAIN=ADDR");
+	if (addr == NULL) {
+		strlcpy(d->members, new.name, sizeof(d->members));
+		return 0;
+	}
+	if (ipaddr_parse(addr + 1, &new.server) == -1 ||
+	    (!ipaddr_is_loopback(&new.server) &&
+		!check_endpoint(&(struct ipport){new.server, DNS_PORT})))
+		return FAIL("expected the unicast address of one nameserver, "
+			    "without a port");
+	for (i = 0; i < d->n; i++)
+		if (strcmp(d->v[i].name, new.name) == 0)
+			return FAIL("a domain can have only one nameserver");
+	if (d->n == SPLIT_DOMAINS_MAX)
+		return FAIL("more than 7 domains with a nameserver");
+	d->v[d->n++] = new;
+	return 0;
+}
+
+/* clang-format off */
+static int (*const list_parsers[NOPTS])(const char *, struct route_options *, char *, size_t) = {
+    [O_ADVERTISE_ROUTES] = add_advertised, [O_ACCEPT_ROUTES] = add_accepted,
+    [O_EXIT_NODE] = add_exit_node, [O_DOMAIN] = add_domain};
+/* clang-format on */
+
+bool
+opt_is_route_list(enum opt_id id)
+{
+	return list_parsers[id] != NULL;
+}
+
 int
 route_option_add(enum opt_id id, const char *s, struct route_options *r,
     char *why, size_t len)
 {
-	int (*const add)(const char *, struct route_options *, char *, size_t) =
-	    id == O_ADVERTISE_ROUTES ? add_advertised
-	    : id == O_ACCEPT_ROUTES  ? add_accepted
-				     : add_exit_node;
 	char part[ITEM_SIZE], shown[ITEM_SIZE], fault[WHY_SIZE];
 	const char *p;
 	size_t n;
 
 	while ((p = value_next_item(&s, &n)) != NULL) {
 		snprintf(part, sizeof(part), "%.*s", (int)n, p);
-		if (add(part, r, fault, sizeof(fault)) == -1)
+		if (list_parsers[id](part, r, fault, sizeof(fault)) == -1)
 			return FAIL("%s: %s",
 			    value_for_error(part, shown, sizeof(shown)), fault);
 	}
@@ -211,8 +268,12 @@ check_combinations(const struct conf *c, char *why, size_t len)
 	if (r->dns.len != 0 && !r->uses_exit_node && !r->is_gateway &&
 	    !r->is_exit_node)
 		return FAIL("--dns %s: it can only be used with --exit-node or "
-			    "--gateway, or on an exit node",
+			    "--gateway, or on an exit node; for one domain, "
+			    "give --domain DOMAIN=ADDR",
 		    ipaddr_str(&r->dns, dns));
+	if (r->no_dns && r->domains.n > 0)
+		return FAIL(
+		    "--domain DOMAIN=ADDR cannot be used with --dns none");
 	if (r->uses_exit_node && ipaddr_is_loopback(&r->dns))
 		return FAIL("--dns %s: expected a different host, since "
 			    "--exit-node redirects a local nameserver's "

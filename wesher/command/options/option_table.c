@@ -202,9 +202,18 @@ const struct opt opts[NOPTS] = {
     [O_EXIT_NODE] = {"exit-node", "NAME[,NAME]", F_REPEAT, VALUES_MEMBERS, "",
 	"reach the internet through one of these members, or not at all",
 	CUSTOM},
+    [O_SHARE_EXIT_NODE] = {"share-exit-node", "WHEN", 0, "wired always never",
+	"wired, always or never",
+	"wired, always or never: when neighbours on the uplink may use this "
+	"host's exit node (wired)",
+	CUSTOM},
     [O_DNS] = {"dns", "ADDR", 0, NULL,
 	"the unicast address of one nameserver, or none",
 	"nameserver for exit nodes, their users and devices; or none", CUSTOM},
+    [O_DOMAIN] = {"domain", "DOM[,DOM]", F_REPEAT, NULL, "",
+	"resolve the members and all names below them in DOMAIN, or ask the "
+	"nameserver of DOMAIN=ADDR",
+	CUSTOM},
     [O_GATEWAY] = {"gateway", NULL, F_BOOL, NULL, "true or false",
 	"forward the traffic of devices without wesher (wesher device)",
 	IN_CONF(ranges.is_gateway)},

@@ -270,6 +270,17 @@ value_domains(const char *s, struct conf *c)
 	return 0;
 }
 
+static int
+set_sharing(const char *s, enum exit_sharing *out)
+{
+	static const char *const names[] = {"wired", "always", "never"};
+
+	for (*out = 0; *out <= SHARE_NEVER; (*out)++)
+		if (strcmp(s, names[*out]) == 0)
+			return 0;
+	return -1;
+}
+
 /* A socket cannot be bound to multicast, nor to IPv6 link-local without a zone. */
 static int
 set_bind_addr(const char *s, struct conf *c)
@@ -415,6 +426,8 @@ set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
 		return value_ports(s, &c->relay.first, &c->relay.last);
 	case O_DNS:
 		return value_dns(s, &c->ranges);
+	case O_SHARE_EXIT_NODE:
+		return set_sharing(s, &c->ranges.sharing);
 	case O_TRUST_IFACE:
 		return set_trusted_ifaces(s, c);
 	case O_METRICS:

@@ -87,7 +87,9 @@ enum opt_id {
 	O_ACCEPT_ROUTES,
 	O_ADVERTISE_EXIT_NODE,
 	O_EXIT_NODE,
+	O_SHARE_EXIT_NODE,
 	O_DNS,
+	O_DOMAIN,
 	O_GATEWAY,
 	O_RULES_FILE,
 	O_REQUIRE_RULES,
@@ -146,6 +148,7 @@ struct mesh_settings {
 	struct ipnet overlay;
 	uint16_t cluster_port, wireguard_port;
 	bool allow_static;
+	char domain[DOMAIN_SIZE];
 };
 
 /* The parts of the command line and the environment that are not passed to the daemon.
@@ -305,8 +308,12 @@ void options_wipe(int argc, char **argv, char **envp);
 
 /* option_routes.c */
 
-/* Append the list of --advertise-routes, --accept-routes or --exit-node to r, and skip
- * duplicates. Returns 0, or -1 with the bad item and the reason in why. */
+/* Copy a domain of that length, in lower case and without a last dot. Returns false if it
+ * is invalid. */
+bool value_domain(const char *s, size_t len, char out[DOMAIN_SIZE]);
+bool opt_is_route_list(enum opt_id id);
+/* Append the list of such an option to r, and skip duplicate routes. Returns 0, or -1 with
+ * the bad item and the reason in why. */
 int route_option_add(enum opt_id id, const char *s, struct route_options *r,
     char *why, size_t len);
 /* Check the routes against the other options. Returns 0, or -1 with a message in err. */

@@ -56,8 +56,7 @@ opt_apply(enum opt_id id, const char *label, const char *value, struct conf *c,
 			return 0;
 		snprintf(err, errlen, "%.*s: %s", (int)strcspn(label, " ="),
 		    label, why);
-	} else if (id == O_ADVERTISE_ROUTES || id == O_ACCEPT_ROUTES ||
-		   id == O_EXIT_NODE) {
+	} else if (opt_is_route_list(id)) {
 		if (route_option_add(id, value, &c->ranges, why, sizeof(why)) ==
 		    0)
 			return 0;
@@ -241,8 +240,13 @@ apply_sources(struct resolution *p)
 	/* The file keeps the nameserver while the exit node is turned off. */
 	if (sources_origin(s, O_DNS) == SOURCE_FILE &&
 	    !routes->uses_exit_node && !routes->is_gateway &&
-	    !routes->is_exit_node)
+	    !routes->is_exit_node && routes->dns.len != 0) {
 		memset(&routes->dns, 0, sizeof(routes->dns));
+		options_warn(p->o,
+		    "--dns has no effect without an exit node or --gateway; "
+		    "to ask that nameserver about one domain, give --domain "
+		    "DOMAIN=ADDR");
+	}
 	return options_check_exclusions(p->o, p->err, p->errlen);
 }
 
@@ -309,6 +313,8 @@ opt_format(enum opt_id id, const struct conf *c)
 		return pool_printf("%u", c->cluster_port);
 	case O_WIREGUARD_PORT:
 		return pool_printf("%u", c->wireguard_port);
+	case O_DOMAIN:
+		return pool_printf("%s", c->ranges.domains.members);
 	case O_ALLOW_STATIC:
 		return c->allow_static ? "true" : "false";
 	case O_ADMISSION:

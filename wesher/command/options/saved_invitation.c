@@ -1,12 +1,13 @@
 /*
  * Applies an invitation at a start, and saves its settings for later starts. Only root
- * reads and writes that file, which has one line:
+ * reads and writes that file, which has these lines:
  *
  *	FINGERPRINT OVERLAY-NET CLUSTER-PORT WIREGUARD-PORT ALLOW-STATIC HOST-NAME
+ *	DOMAIN
  *
  * The fingerprint is a hash of the secret, and tells a new invitation from one that
  * stays in the options. NAMED_MARK follows it if the invitation has chosen the name;
- * earlier releases cut that off.
+ * earlier releases cut that off, and ignore the second line.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -35,10 +36,14 @@ struct invited_file {
 static bool
 parse(char *text, struct invited_file *s)
 {
+	char *domain = text;
 	const char *field[5];
 	size_t i;
 
-	text[strcspn(text, "\n")] = '\0';
+	(void)strsep(&domain, "\n");
+	if (domain == NULL || !value_domain(domain, strcspn(domain, "\n"),
+				  s->mesh_settings.domain))
+		s->mesh_settings.domain[0] = '\0';
 	for (i = 0; i < 5; i++)
 		if ((field[i] = strsep(&text, " ")) == NULL || text == NULL)
 			return false;
@@ -72,12 +77,12 @@ saved_invitation_update(const struct conf *c, const struct options *o)
 	char text[TEXT_SIZE] = "", net[IPNET_STRLEN];
 
 	if (c->invitation.is_set)
-		snprintf(text, sizeof(text), "%s%s %s %u %u %d %s\n",
+		snprintf(text, sizeof(text), "%s%s %s %u %u %d %s\n%s",
 		    o->fingerprint,
 		    value_eq(c->invitation.name, c->hostname) ? NAMED_MARK : "",
 		    s->overlay.ip.len != 0 ? ipnet_str(&s->overlay, net) : "-",
 		    s->cluster_port, s->wireguard_port, s->allow_static,
-		    c->hostname);
+		    c->hostname, s->domain);
 	if (c->invitation.is_set || c->init)
 		root_file_store(
 		    c->interface, INVITED_SUFFIX, text, "the invitation");
@@ -95,6 +100,8 @@ apply_settings(
 		c->wireguard_port = s->wireguard_port;
 	if (!o->given[O_ALLOW_STATIC])
 		c->allow_static = s->allow_static;
+	if (c->ranges.domains.members[0] == '\0')
+		strlcpy(c->ranges.domains.members, s->domain, DOMAIN_SIZE);
 }
 
 /* Members refuse a host that calls itself otherwise only with --admission require. */
@@ -237,7 +244,8 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 		c->admins = inv->admins;
 	o->invited_rules = inv->required_rules;
 	o->invited = (struct mesh_settings){inv->overlay, inv->cluster_port,
-	    inv->wireguard_port, inv->allow_static};
+	    inv->wireguard_port, inv->allow_static, ""};
+	strlcpy(o->invited.domain, inv->ranges.domains.members, DOMAIN_SIZE);
 	return NULL;
 }
 

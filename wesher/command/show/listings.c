@@ -1,5 +1,5 @@
 /*
- * The simple tables: routes and devices in `wesher status`, and admitted hosts, tickets
+ * The simple tables: routes, devices and domains in `wesher status`, and admitted hosts, tickets
  * and expelled names in `wesher members`.
  */
 #include <string.h>
@@ -104,6 +104,16 @@ device_row(const json_t *obj, struct listing_row *r)
 			reply_number(obj, "handshake"), buf, sizeof(buf)));
 }
 
+static void
+domain_row(const json_t *obj, struct listing_row *r)
+{
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
+	if (reply_has_text(obj, "nameserver"))
+		reply_text(obj, "nameserver", r->cell[1], CELL_SIZE);
+	else
+		strlcpy(r->cell[1], "this host, for the members", CELL_SIZE);
+}
+
 void
 print_routes_and_devices(FILE *out, const json_t *doc)
 {
@@ -111,9 +121,12 @@ print_routes_and_devices(FILE *out, const json_t *doc)
 	    {"ROUTE", "ROUTER", "STATE"}, PREFIX_WIDTH_MAX, route_row};
 	static const struct listing devices = {"devices",
 	    {"DEVICE", "OVERLAY", "GATEWAY"}, PREFIX_WIDTH_MAX, device_row};
+	static const struct listing domains = {
+	    "domains", {"DOMAIN", "NAMESERVER"}, DOMAIN_SIZE, domain_row};
 
 	print_listing(out, doc, &routes);
 	print_listing(out, doc, &devices);
+	print_listing(out, doc, &domains);
 }
 
 static void

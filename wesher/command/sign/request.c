@@ -21,6 +21,7 @@
 
 #define MESH_NAME	   "(mesh)"
 #define HOST_LINE_HEAD	   "wesher-host-1 "
+#define DOMAIN_WORD	   " domain="
 #define SETTINGS_LINE_HEAD "wesher-settings-1 "
 
 struct mesh_line {
@@ -55,6 +56,8 @@ write_settings(const struct snapshot *r, FILE *out)
 	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
 		if (priv_ep_from(&at, &r->join_addrs[i]) && at.ip.len != 0)
 			fprintf(out, " %s", ipport_str(&at, text));
+	if (r->domain[0] != '\0')
+		fprintf(out, DOMAIN_WORD "%s", r->domain);
 	fputc('\n', out);
 }
 
@@ -127,9 +130,13 @@ static bool
 read_settings(char *line, struct snapshot *r)
 {
 	const char *field[4], *addr;
+	char *domain = strstr(line, DOMAIN_WORD);
 	struct ipport at;
 	size_t i;
 
+	if (domain != NULL && skip_prefix(&domain, DOMAIN_WORD) &&
+	    !value_domain(domain, strcspn(domain, " "), r->domain))
+		return false;
 	for (i = 0; i < 4; i++)
 		if ((field[i] = strsep(&line, " ")) == NULL)
 			return false;

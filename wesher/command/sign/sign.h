@@ -108,6 +108,7 @@ struct snapshot {
 	uint8_t allow_static;
 	uint16_t cluster_port, wireguard_port;
 	char overlay[IPNET_STRLEN];
+	char domain[DOMAIN_SIZE]; /* from this_host_domain() */
 	struct priv_ep join_addrs[SNAPSHOT_ADDRS_MAX];
 	uint32_t n;
 	struct snapshot_entry entry[SNAPSHOT_MAX];
@@ -387,6 +388,9 @@ int this_host_name(const struct host_report *r, const char *interface,
  */
 int this_host_identity(
     const struct host_report *r, const char *interface, struct identity *id);
+
+/* Get the members' domain with which the daemon was started, or "". */
+void this_host_domain(const char *interface, char domain[DOMAIN_SIZE]);
 
 /* Get the public WireGuard key from wesher-priv's key file. */
 int this_host_key(const char *interface, uint8_t key[WG_KEY_LEN]);

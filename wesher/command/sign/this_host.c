@@ -80,6 +80,18 @@ this_host_name(const struct host_report *r, const char *interface,
 	return -1;
 }
 
+/* Whoever chooses the domain can make members' names hide public ones. */
+void
+this_host_domain(const char *interface, char domain[DOMAIN_SIZE])
+{
+	struct start_record r;
+
+	(void)start_record_load(&r, interface);
+	strlcpy(domain,
+	    r.fixed.value[O_DOMAIN] != NULL ? r.fixed.value[O_DOMAIN] : "",
+	    DOMAIN_SIZE);
+}
+
 int
 this_host_identity(
     const struct host_report *r, const char *interface, struct identity *id)

@@ -81,7 +81,10 @@ dns_commit(enum dns_exit exit_node)
 		v->generation |= 1;
 	v->hosts.n = nadded;
 	v->generation += v->generation % 2;
-	v->exit_node = exit_node;
+	/* Until the next heartbeat, the table would let the local network choose. */
+	if (atomic_exchange(&v->exit_node, exit_node) != exit_node &&
+	    exit_node == DNS_EXIT_WITH_SERVICE)
+		dns_signal_ready(&shared.conf, true);
 	nadded = 0;
 }
 
@@ -113,6 +116,13 @@ is_firewalled(void)
 	return true;
 }
 
+static bool
+has_refused_neighbour(void)
+{
+	return shared.conf.uses_exit_node &&
+	       !dns_signal(&shared.conf, 4, DNS_SIGNAL_NEIGHBOUR_TEST);
+}
+
 unsigned
 dns_faults(void)
 {
@@ -120,5 +130,6 @@ dns_faults(void)
 
 	if (monitor == -1 || recv(monitor, &byte, 1, MSG_DONTWAIT) == 0)
 		return DNS_NOT_RUNNING;
-	return *shared.faults | (is_firewalled() ? DNS_FIREWALLED : 0);
+	return *shared.faults | (is_firewalled() ? DNS_FIREWALLED : 0) |
+	       (has_refused_neighbour() ? DNS_NEIGHBOUR_REFUSED : 0);
 }

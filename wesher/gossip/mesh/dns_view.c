@@ -87,6 +87,20 @@ report_silent_nameserver(struct mesh *m, const struct router *via)
 		    via->member->name);
 }
 
+static void
+report_silent_domains(struct mesh *m, unsigned faults)
+{
+	const struct dns_domains *d = &m->conf->ranges.domains;
+	char addr[IPADDR_STRLEN];
+	unsigned i;
+
+	for (i = 0; i < d->n; i++)
+		if (faults & DNS_DOMAIN_SILENT(i))
+			problem_report(&m->problems, PROBLEM_DOMAIN_NO_ANSWER,
+			    d->v[i].name, "its nameserver %s does not answer",
+			    ipaddr_str(&d->v[i].server, addr));
+}
+
 void
 dns_view_report_problems(struct mesh *m)
 {
@@ -97,6 +111,11 @@ dns_view_report_problems(struct mesh *m)
 	if (faults & DNS_NOT_RUNNING)
 		problem_report(&m->problems, PROBLEM_DNS_STOPPED, m->self.name,
 		    "its DNS forwarder is not running");
+	report_silent_domains(m, faults);
+	if (faults & DNS_NEIGHBOUR_REFUSED)
+		problem_note(&m->problems, NOTE_NEIGHBOUR_REFUSED, m->self.name,
+		    "a neighbour on the uplink uses this host as its gateway, "
+		    "and is refused the exit node");
 	if (faults & DNS_FIREWALLED)
 		report_blocked(
 		    m, m->self.name, "its firewall drops DNS queries");

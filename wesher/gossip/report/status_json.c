@@ -434,6 +434,22 @@ problems_json(const struct problem *v, unsigned n)
 	return array;
 }
 
+static json_t *
+domains_json(const struct dns_domains *d)
+{
+	json_t *list = json_array();
+	unsigned i;
+
+	if (d->members[0] != '\0')
+		json_array_append_new(list,
+		    json_pack("{ss sn}", "name", d->members, "nameserver"));
+	for (i = 0; i < d->n; i++)
+		json_array_append_new(
+		    list, json_pack("{ss so}", "name", d->v[i].name,
+			      "nameserver", addr_or_null(&d->v[i].server)));
+	return list;
+}
+
 static const char *const progress_names[] = {
     [JOIN_PROGRESS_JOINING] = "joining",
     [JOIN_PROGRESS_JOINED] = "joined",
@@ -493,6 +509,8 @@ write_host(FILE *out, struct mesh *m)
 		 doc, "userspace", json_boolean(m->self.userspace)) == 0 &&
 	     json_object_set_new(doc, "release",
 		 release_json((uint8_t[3]){WESHER_VERSION_NUMBERS})) == 0 &&
+	     json_object_set_new(
+		 doc, "domains", domains_json(&conf->ranges.domains)) == 0 &&
 	     json_object_set_new(doc, "drops", report_drops(m)) == 0 &&
 	     json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 	json_decref(doc);

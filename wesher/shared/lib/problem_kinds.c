@@ -66,6 +66,9 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_DNS_NO_ANSWER] = {.name = "dns_no_answer", .remedy =
 	"Check that nameserver, or choose a different one with `wesher set --dns ADDR`.",
 	.warns = true},
+    [PROBLEM_DOMAIN_NO_ANSWER] = {.name = "domain_no_answer", .remedy =
+	"Check that nameserver. Behind a subnet router, its network must be in --accept-routes.",
+	.warns = true},
     [PROBLEM_DNS_LOOP] = {.name = "dns_loop", .remedy =
 	"On the nameserver's host, choose a public one with `wesher set --dns ADDR`.",
 	.warns = true},
@@ -186,6 +189,11 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Test a particular member with `wesher doctor NAME`."},
     [NOTE_ROUTE_LOCAL] = {.name = "route_local", .remedy =
 	"If this is a different network with the same addresses, renumber or map one."},
+    [NOTE_NEIGHBOUR_REFUSED] = {.name = "neighbour_refused", .remedy =
+	"If this host is meant to route for its network, run `wesher set --share-exit-node always`.",
+	.warns = true},
+    [NOTE_CONNECTIVITY_CHECK] = {.name = "connectivity_check", .remedy =
+	"Set enabled=false under [connectivity] in NetworkManager.conf, and run `nmcli general reload`."},
 };
 
 _Static_assert(PROBLEM_CODES <= 64, "a set of problems must fit 64 bits");
@@ -248,6 +256,7 @@ static const struct {
     [PROBLEM_DNS_NOT_OFFERED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN},
     [PROBLEM_DNS_BLOCKED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN},
     [PROBLEM_DNS_NO_ANSWER] =	{CUT_OFF | NOT_ROUTED | P(DNS_LOOP) | P(DNS_STOPPED), 0},
+    [PROBLEM_DOMAIN_NO_ANSWER] = {CUT_OFF | NOT_ROUTED | P(DNS_STOPPED), 0},
     [PROBLEM_DEVICE_SILENT] =	{0, P(GATEWAY_OFF)},
 
     [NOTE_UNADMITTED] =		{NO_CONTACT | (HOST_REFUSED & ~P(NAME_CONFLICT) & ~P(WRONG_NAME)), 0},

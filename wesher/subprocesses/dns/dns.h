@@ -2,8 +2,8 @@
 #define WESHER_SUBPROCESSES_DNS_DNS_H
 
 /*
- * The DNS forwarder of exit nodes, their users and gateways: man/dns.md. It runs in a
- * sandboxed process without keys, which a monitor process restarts. The gossip process
+ * The DNS forwarder of exit nodes, their users, gateways and --domain: man/dns.md. It runs
+ * in a sandboxed process without keys, which a monitor process restarts. The gossip process
  * shares two areas of memory with it, and never sees a DNS message.
  */
 #include <net/if.h>
@@ -20,6 +20,7 @@ struct dns_config {
 	uint8_t addrlen; /* of the overlay network */
 	bool uses_exit_node;
 	struct ipaddr nameserver; /* --dns; len 0: none */
+	struct dns_domains domains;
 };
 
 enum dns_exit { DNS_NO_EXIT, DNS_EXIT_WITHOUT_SERVICE, DNS_EXIT_WITH_SERVICE };
@@ -30,8 +31,11 @@ enum dns_fault {
 	    0x02, /* the exit node's forwarder does not answer */
 	DNS_UPSTREAM_SILENT = 0x04, /* no nameserver answers */
 	DNS_FIREWALLED = 0x08, /* a firewall here drops the members' queries */
-	DNS_LOOP = 0x10 /* the nameserver sends its own queries here */
+	DNS_LOOP = 0x10, /* the nameserver sends its own queries here */
+	DNS_NEIGHBOUR_REFUSED = 0x20 /* by --share-exit-node */
 };
+/* The nameserver of this domain of --domain does not answer. */
+#define DNS_DOMAIN_SILENT(index) (0x100u << (index))
 
 #define DNS_HOSTS_MAX (1 + MAX_PEERS + PREFIXES_MAX)
 
@@ -69,5 +73,6 @@ _Noreturn void dns_monitor_main(const struct dns_shared *shared);
 /* Returns false if a chain has dropped the signal. */
 bool
 dns_signal(const struct dns_config *c, uint8_t addrlen, enum dns_signal what);
+void dns_signal_ready(const struct dns_config *c, bool is_ready);
 
 #endif

@@ -1,6 +1,8 @@
 #ifndef WESHER_SUBPROCESSES_DNS_DNS_INT_H
 #define WESHER_SUBPROCESSES_DNS_DNS_INT_H
 
+#include <stdio.h>
+
 #include "common/sys/sys.h"
 #include "wesher/subprocesses/dns/dns.h"
 
@@ -14,8 +16,8 @@
 enum dns_rcode {
 	DNS_NOERROR = 0,
 	DNS_SERVFAIL = 2,
-	DNS_NXDOMAIN = 3,
-	DNS_REFUSED = 5
+	DNS_REFUSED = 5,
+	DNS_TRUNCATED = 0x200 /* a flag: the client asks again by TCP */
 };
 
 struct dns_question {
@@ -23,21 +25,24 @@ struct dns_question {
 	uint16_t type, class;
 	size_t end; /* the offset after the question */
 	bool has_edns;
+	bool is_lookup; /* and no update, notification or zone transfer */
 };
 
 /* Returns false unless the message is a request with one question. */
 bool dns_parse_query(const uint8_t *b, size_t len, struct dns_question *q);
 /* Turn the query in b into its answer, and return the length. Returns 0 and leaves b
- * unchanged if the query is not about one of the hosts. */
+ * unchanged if the query is not about one of the hosts. domain is the members', or "". */
 size_t dns_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
-    const struct dns_hosts *hosts);
+    const struct dns_hosts *hosts, const char *domain);
 /* Turn the query in b into an answer without records, and return the length. */
 size_t dns_empty_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
     enum dns_rcode rcode);
 /* The response code of an answer to that query; -1 for any other message. */
 int dns_reply_code(const uint8_t *query, const uint8_t *reply, size_t len);
-/* Could a public nameserver know the name? */
-bool dns_is_public_name(const char *name);
+bool dns_is_truncated(const uint8_t *reply);
+/* Returns the index of the longest domain that contains the name, or else DNS_OTHER_NAMES. */
+unsigned dns_domain_of(const struct dns_domains *d, const char *name);
+#define DNS_OTHER_NAMES SPLIT_DOMAINS_MAX
 const struct dns_host *
 dns_host_at(const struct dns_hosts *hosts, const struct ipaddr *a);
 
@@ -49,45 +54,55 @@ struct dns_servers {
 	struct dns_server {
 		struct ipaddr addr;
 		uint32_t scope; /* the interface of a link-local address */
+		bool is_on_link; /* It is on a directly connected network. */
 	} v[DNS_SERVERS_MAX];
 };
 
 /* Add the nameserver that a line of resolv.conf names. */
 void
 dns_servers_add_line(struct dns_servers *s, const char *line, bool only_public);
-/* Read the host's nameservers; or only the public ones, also those behind a local stub. */
-void dns_servers_read(struct dns_servers *s, bool only_public);
+/* Is the address on a directly connected network? routes is the text of /proc/net/route. */
+bool dns_is_on_link(FILE *routes, const struct ipaddr *a, const char *tunnel);
 
-/* table_signal.c */
+/* The nameservers for each domain of --domain, and for DNS_OTHER_NAMES. */
+struct dns_server_table {
+	struct dns_servers of[DNS_OTHER_NAMES + 1];
+};
 
-void dns_signal_ready(const struct dns_config *c, bool is_ready);
+/* Other names go to --dns, or else to the host's nameservers. With an exit node only the
+ * public ones count, also those behind a local stub. */
+void dns_servers_read(struct dns_server_table *t, const struct dns_config *c);
 
 /* upstream.c */
 
 struct dns_upstream {
 	const struct dns_shared *shared;
-	struct dns_servers host; /* from resolv.conf */
-	int64_t host_expires;
-	struct ipaddr last_good; /* the one of them that has answered last */
-	unsigned failures; /* consecutive queries without any answer */
+	struct dns_server_table servers; /* from the monitor */
+	int64_t servers_expire;
+	struct ipaddr last_good; /* the host's nameserver that answered last */
+	struct dns_health {
+		unsigned failures; /* consecutive queries without any answer */
+		int test; /* the socket of the doctor's query, or -1 */
+	} health[DNS_OTHER_NAMES + 1];
 	bool has_loop; /* since the last answer */
 	int probe; /* the socket of the last probe, or -1 */
 	unsigned lost_probes;
 	int64_t probe_at, tick_at;
-	int test; /* the socket of the doctor's query, or -1 */
 	unsigned test_polls;
 	int64_t test_poll_at;
 };
 
-/* List the nameservers for a query, in the order in which to ask them. */
-void
-dns_upstream_list(struct dns_upstream *u, int64_t now, struct dns_servers *out);
+void dns_upstream_init(struct dns_upstream *u, const struct dns_shared *shared);
+/* List the nameservers for a result of dns_domain_of(), in the order in which to ask them. */
+void dns_upstream_list(struct dns_upstream *u, int64_t now, unsigned domain,
+    struct dns_servers *out);
 bool dns_is_service(const struct dns_server *s);
 /* Returns a non-blocking socket that is connected or connecting, or -1. */
 int dns_upstream_connect(
     const struct dns_config *c, const struct dns_server *s, int type);
-void dns_upstream_answered(struct dns_upstream *u, const struct dns_server *s);
-void dns_upstream_failed(struct dns_upstream *u);
+void dns_upstream_answered(
+    struct dns_upstream *u, unsigned domain, const struct dns_server *s);
+void dns_upstream_failed(struct dns_upstream *u, unsigned domain);
 /* Probe the exit node, and tell the table and the gossip process how things stand.
  * Returns when to call it again at the latest. */
 int64_t dns_upstream_tick(struct dns_upstream *u, int64_t now);

@@ -16,10 +16,8 @@
 #define SLOT_COUNT (DNS_UDP_SLOTS + DNS_TCP_SLOTS)
 #define LENGTH_LEN 2 /* On TCP, each message follows its length. */
 
-#define SERVER_TIMEOUT	    (2 * US_PER_S)
-#define LAST_SERVER_TIMEOUT (5 * US_PER_S)
-#define RECHECK_TIMEOUT	    (500 * US_PER_MS)
-#define CLIENT_TIMEOUT	    (10 * US_PER_S)
+#define SERVER_TIMEOUT (5 * US_PER_S) /* as in the C library */
+#define CLIENT_TIMEOUT (10 * US_PER_S)
 
 /* A UDP query, or a TCP connection with its current query. Only take_slot() initializes
  * a slot, so that those which were never needed take no memory. */
@@ -33,6 +31,7 @@ struct slot {
 	} step;
 	int client, server; /* sockets, or -1; only TCP has the first */
 	struct ipaddr from;
+	bool is_caught; /* by its name, on the way to a different nameserver */
 	int64_t started, deadline;
 	size_t done; /* bytes of this step that TCP has moved */
 	struct exchange *x;
@@ -45,10 +44,9 @@ struct exchange {
 	struct dns_question question;
 	struct dns_servers servers;
 	unsigned asked;
-	size_t query_len, held_len;
+	unsigned domain; /* from dns_domain_of() */
+	size_t query_len;
 	uint8_t query[DNS_QUERY_MAX];
-	uint8_t held
-	    [DNS_QUERY_MAX]; /* the reply, unless the next server has a better one */
 };
 
 static const struct dns_config *conf;
@@ -161,15 +159,23 @@ reply(struct slot *s, const uint8_t *b, size_t len)
 	}
 }
 
+static void
+reply_empty(struct slot *s, enum dns_rcode rcode)
+{
+	reply(s, s->x->query,
+	    dns_empty_answer(s->x->query, &s->x->question, rcode));
+}
+
 static bool
-ask_server(struct slot *s, const struct dns_server *to, int64_t timeout)
+ask_server(struct slot *s, const struct dns_server *to)
 {
 	close_socket(&s->server);
 	s->server = dns_upstream_connect(
 	    conf, to, s->stream != NULL ? SOCK_STREAM : SOCK_DGRAM);
 	if (s->server == -1)
 		return false;
-	begin_step(s, s->stream != NULL ? SEND_QUERY : READ_REPLY, timeout);
+	begin_step(
+	    s, s->stream != NULL ? SEND_QUERY : READ_REPLY, SERVER_TIMEOUT);
 	if (s->stream == NULL)
 		return send(s->server, s->x->query, s->x->query_len, 0) != -1;
 	put_frame(s, s->x->query, s->x->query_len);
@@ -185,20 +191,14 @@ ask_next_server(struct slot *s)
 	while (x->asked < x->servers.n) {
 		to = &x->servers.v[x->asked++];
 		/* A query must not return to the member that it came from. */
-		if (ipaddr_eq(&to->addr, &s->from) && !conf->uses_exit_node)
+		if (ipaddr_eq(&to->addr, &s->from) && !conf->uses_exit_node &&
+		    !s->is_caught)
 			upstream.has_loop = true;
-		else if (ask_server(s, to,
-			     x->asked < x->servers.n ? SERVER_TIMEOUT
-						     : LAST_SERVER_TIMEOUT))
+		else if (ask_server(s, to))
 			return;
 	}
-	if (x->held_len > 0) {
-		reply(s, x->held, x->held_len);
-		return;
-	}
-	dns_upstream_failed(&upstream);
-	reply(s, x->query,
-	    dns_empty_answer(x->query, &x->question, DNS_SERVFAIL));
+	dns_upstream_failed(&upstream, x->domain);
+	reply_empty(s, DNS_SERVFAIL);
 }
 
 static void
@@ -211,12 +211,19 @@ on_query(struct slot *s, const uint8_t *b, size_t len)
 		return;
 	}
 	memcpy(x->query, b, x->query_len = len);
-	if ((len = dns_answer(x->query, &x->question, hosts)) > 0) {
+	len = dns_answer(x->query, &x->question, hosts, conf->domains.members);
+	if (len > 0) {
 		reply(s, x->query, len);
 		return;
 	}
-	x->held_len = x->asked = 0;
-	dns_upstream_list(&upstream, now, &x->servers);
+	x->domain = dns_domain_of(&conf->domains, x->question.name);
+	/* The table catches no TCP, so the client then reaches its own nameserver. */
+	if (x->domain == DNS_OTHER_NAMES && s->is_caught) {
+		reply_empty(s, DNS_TRUNCATED);
+		return;
+	}
+	x->asked = 0;
+	dns_upstream_list(&upstream, now, x->domain, &x->servers);
 	ask_next_server(s);
 }
 
@@ -228,25 +235,17 @@ on_reply(struct slot *s, const uint8_t *b, size_t len)
 	const struct dns_server *by = &x->servers.v[x->asked - 1];
 	const int rcode = dns_reply_code(x->query, b, len);
 	const bool has_failed = rcode == DNS_SERVFAIL || rcode == DNS_REFUSED;
-	/* The host's own public nameserver may have names that the exit node's lacks. */
-	const bool rechecks = rcode == DNS_NXDOMAIN && dns_is_service(by) &&
-			      x->asked < x->servers.n &&
-			      dns_is_public_name(x->question.name);
 
 	if (rcode == -1)
 		return false;
 	if (!has_failed)
-		dns_upstream_answered(&upstream, by);
-	if ((!has_failed && !rechecks) || len > sizeof(x->held)) {
-		reply(s, b, len);
-		return true;
-	}
-	if (x->held_len == 0)
-		memcpy(x->held, b, x->held_len = len);
-	if (rechecks)
-		x->servers.n = ++x->asked;
-	if (!rechecks || !ask_server(s, by + 1, RECHECK_TIMEOUT))
+		dns_upstream_answered(&upstream, x->domain, by);
+	if (has_failed && !dns_is_service(by) && x->asked < x->servers.n)
 		ask_next_server(s);
+	else if (s->is_caught && dns_is_truncated(b))
+		reply_empty(s, DNS_SERVFAIL); /* TCP would go to a stranger. */
+	else
+		reply(s, b, len);
 	return true;
 }
 
@@ -265,10 +264,16 @@ is_sending(const struct slot *s)
 static void
 fail_step(struct slot *s)
 {
-	if (waits_for_server(s))
-		ask_next_server(s);
-	else
+	struct exchange *x = s->x;
+
+	if (!waits_for_server(s)) {
 		release(s);
+		return;
+	}
+	/* The local network can delay the exit node's answer, but cannot forge a refusal. */
+	if (now >= s->deadline && dns_is_service(&x->servers.v[x->asked - 1]))
+		x->asked = x->servers.n;
+	ask_next_server(s);
 }
 
 static size_t
@@ -351,21 +356,37 @@ may_ask(const struct ipaddr *from, struct ipaddr to)
 	return ipaddr_eq(from, &to) || dns_host_at(hosts, from) != NULL;
 }
 
+/* Did the table catch the query by its name? With an exit node it redirects all of this
+ * host's queries. A container has a private address, and can ask only in this way. */
+static bool
+was_caught(const struct ipaddr *from, struct ipaddr to)
+{
+	if (!has_domains(&conf->domains))
+		return false;
+	if (ipaddr_eq(from, &to))
+		return !conf->uses_exit_node;
+	return in_private_nets(from) && !may_ask(from, to);
+}
+
 static void
 on_client_datagrams(void)
 {
 	struct gso_buffer in[BATCH_MAX];
 	const unsigned n = batch_receive(conf->udp, in);
 	const struct gso_buffer *d;
-	struct ipaddr from;
+	struct ipaddr from, to;
 	struct slot *s;
+	bool is_caught;
 
 	for (d = in; d < in + n; d++) {
 		from = address_of(&d->end->name, d->end->namelen);
+		to = destination_of(d->end);
+		is_caught = was_caught(&from, to);
 		if (d->len < DNS_HEADER_LEN ||
-		    !may_ask(&from, destination_of(d->end)))
+		    !(is_caught || may_ask(&from, to)))
 			continue;
 		s = take_slot(slots, DNS_UDP_SLOTS, &from);
+		s->is_caught = is_caught;
 		s->x->end = *d->end;
 		on_query(s, d->data, d->len);
 	}
@@ -451,8 +472,7 @@ dns_forwarder_main(const struct dns_shared *shared)
 	if (streams == NULL || exchanges == NULL || hosts == NULL)
 		_exit(1);
 	conf = &shared->conf;
-	upstream = (struct dns_upstream){
-	    .shared = shared, .probe = -1, .test = -1};
+	dns_upstream_init(&upstream, shared);
 	if (dns_confine_forwarder() == -1)
 		_exit(1);
 	for (now = clock_now();;) {

@@ -4,7 +4,6 @@
 
 #include "wesher/subprocesses/dns/dns_int.h"
 
-#define MESH_DOMAIN	    "internal"
 #define TTL_S		    10
 #define LABEL_MAX	    63
 #define WIRE_NAME_MAX	    255
@@ -18,10 +17,12 @@ enum {
 	AA = 0x400,
 	RD = 0x100,
 	RA = 0x80,
+	CD = 0x10,
 	RCODE = 0xf
 };
 enum { TYPE_A = 1, TYPE_PTR = 12, TYPE_AAAA = 28, TYPE_OPT = 41, CLASS_IN = 1 };
-#define OPT_LEN 11
+enum { TYPE_IXFR = 251, TYPE_AXFR = 252 };
+enum { OPT_LEN = 11, OPT_FLAGS_AT = 7, DNSSEC_OK = 0x80 };
 
 static uint16_t
 get16(const uint8_t *p)
@@ -62,6 +63,8 @@ dns_parse_query(const uint8_t *b, size_t len, struct dns_question *q)
 		return false;
 	q->type = get16(b + at);
 	q->class = get16(b + at + 2);
+	q->is_lookup = !(get16(b + FLAGS_AT) & OPCODE) &&
+		       q->type != TYPE_IXFR && q->type != TYPE_AXFR;
 	q->has_edns = len >= q->end + OPT_LEN && b[q->end] == 0 &&
 		      get16(b + q->end + 1) == TYPE_OPT;
 	return true;
@@ -73,9 +76,10 @@ write_answer(uint8_t *b, const struct dns_question *q, unsigned flags,
     const uint8_t *data, size_t len)
 {
 	uint8_t *p = b + q->end;
+	const uint8_t opt_flags = q->has_edns ? p[OPT_FLAGS_AT] & DNSSEC_OK : 0;
 
 	put16(b + FLAGS_AT,
-	    QR | RA | flags | (get16(b + FLAGS_AT) & (OPCODE | RD)));
+	    QR | RA | flags | (get16(b + FLAGS_AT) & (OPCODE | RD | CD)));
 	memset(b + ANCOUNT_AT, 0, DNS_HEADER_LEN - ANCOUNT_AT);
 	if (len > 0) {
 		put16(b + ANCOUNT_AT, 1);
@@ -88,6 +92,7 @@ write_answer(uint8_t *b, const struct dns_question *q, unsigned flags,
 		put16(b + ARCOUNT_AT, 1);
 		memset(p, 0, OPT_LEN);
 		put16(put16(p + 1, TYPE_OPT), EDNS_UDP_MAX);
+		p[OPT_FLAGS_AT] = opt_flags;
 		p += OPT_LEN;
 	}
 	return (size_t)(p - b);
@@ -100,20 +105,28 @@ dns_empty_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
 	return write_answer(b, q, rcode, NULL, 0);
 }
 
-/* The length of the name without the suffix; its whole length if it ends differently. */
+/* The length of the name without the domain; 0 unless it lies below that. */
 static size_t
-length_before(const char *name, const char *suffix)
+length_below(const char *name, const char *domain)
 {
-	const size_t len = strlen(name), n = strlen(suffix);
+	const size_t len = strlen(name), n = strlen(domain) + 1;
 
-	return len > n && strcmp(name + len - n, suffix) == 0 ? len - n : len;
+	return len > n && name[len - n] == '.' &&
+		       strcmp(name + len - n + 1, domain) == 0
+		   ? len - n
+		   : 0;
 }
 
-bool
-dns_is_public_name(const char *name)
+unsigned
+dns_domain_of(const struct dns_domains *d, const char *name)
 {
-	return strchr(name, '.') != NULL &&
-	       name[length_before(name, "." MESH_DOMAIN)] == '\0';
+	unsigned i;
+
+	for (; *name != '\0'; name += strcspn(name, "."), name += *name == '.')
+		for (i = 0; i < d->n; i++)
+			if (strcmp(name, d->v[i].name) == 0)
+				return i;
+	return DNS_OTHER_NAMES;
 }
 
 const struct dns_host *
@@ -140,17 +153,33 @@ host_named(const struct dns_hosts *hosts, const char *name, size_t len)
 	return NULL;
 }
 
+/* A member also has all names below its own, except those of services, such as
+ * _acme-challenge, which a certificate's issuer must find at the public nameserver. */
+static const struct dns_host *
+host_above(const struct dns_hosts *hosts, const char *name, const char *domain)
+{
+	const struct dns_host *h;
+	size_t len;
+
+	for (; name[0] != '_' && (len = length_below(name, domain)) > 0;
+	     name = strchr(name, '.') + 1)
+		if ((h = host_named(hosts, name, strlen(name))) != NULL ||
+		    (h = host_named(hosts, name, len)) != NULL)
+			return h;
+	return NULL;
+}
+
 /* Parse a name below in-addr.arpa or ip6.arpa. */
 static bool
 parse_reverse_name(const char *name, struct ipaddr *a)
 {
 	static const char digits[] = "0123456789abcdef";
-	const size_t len = length_before(name, ".in-addr.arpa");
+	const size_t len = length_below(name, "in-addr.arpa");
 	char text[NAME_MAX_LEN + 1];
 	const char *digit;
 	size_t i;
 
-	if (name[len] != '\0') {
+	if (len > 0) {
 		strlcpy(text, name, len + 1);
 		if (ipaddr_parse(text, a) == -1 || a->len != 4)
 			return false;
@@ -168,15 +197,15 @@ parse_reverse_name(const char *name, struct ipaddr *a)
 }
 
 static size_t
-answer_reverse(
-    uint8_t *b, const struct dns_question *q, const struct dns_host *h)
+answer_reverse(uint8_t *b, const struct dns_question *q,
+    const struct dns_host *h, const char *domain)
 {
 	char wire[WIRE_NAME_MAX];
 	size_t at, label;
 
 	if (h == NULL || h->name[0] == '\0' ||
-	    snprintf(wire, sizeof(wire), ".%s." MESH_DOMAIN, h->name) >=
-		(int)sizeof(wire))
+	    snprintf(wire, sizeof(wire), ".%s.%s", h->name,
+		domain[0] != '\0' ? domain : MESH_DOMAIN) >= (int)sizeof(wire))
 		return 0;
 	for (at = 0; wire[at] != '\0'; at += 1 + label) {
 		label = strcspn(wire + at + 1, ".");
@@ -187,29 +216,40 @@ answer_reverse(
 
 size_t
 dns_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
-    const struct dns_hosts *hosts)
+    const struct dns_hosts *hosts, const char *domain)
 {
-	const size_t len = length_before(q->name, "." MESH_DOMAIN);
 	const struct dns_host *h = NULL;
 	struct ipaddr a;
 
-	if (q->class != CLASS_IN || (get16(b + FLAGS_AT) & OPCODE))
+	/* The nameserver may trust this host's address for more than lookups. */
+	if (!q->is_lookup)
+		return dns_empty_answer(b, q, DNS_REFUSED);
+	if (q->class != CLASS_IN)
 		return 0;
 	if (q->type == TYPE_PTR && parse_reverse_name(q->name, &a))
-		return answer_reverse(b, q, dns_host_at(hosts, &a));
+		return answer_reverse(b, q, dns_host_at(hosts, &a), domain);
 	/* The users of an exit node ask this to test its forwarder. */
 	if (q->type == TYPE_A && strcmp(q->name, MESH_DOMAIN) == 0)
 		return dns_empty_answer(b, q, DNS_NOERROR);
 	/* A member named "dev" must not hide the other records of that top-level domain. */
 	if (q->type == TYPE_A || q->type == TYPE_AAAA)
 		h = host_named(hosts, q->name, strlen(q->name));
-	if (h == NULL && q->name[len] != '\0')
-		h = host_named(hosts, q->name, len);
+	if (h == NULL)
+		h = host_named(
+		    hosts, q->name, length_below(q->name, MESH_DOMAIN));
+	if (h == NULL)
+		h = host_above(hosts, q->name, domain);
 	if (h == NULL)
 		return 0;
 	return write_answer(b, q, AA, h->addr.b,
 	    q->type == (h->addr.len == 4 ? TYPE_A : TYPE_AAAA) ? h->addr.len
 							       : 0);
+}
+
+bool
+dns_is_truncated(const uint8_t *reply)
+{
+	return get16(reply + FLAGS_AT) & DNS_TRUNCATED;
 }
 
 int

@@ -1,6 +1,6 @@
 /*
  * The monitor process restarts the forwarder, which the gossip process cannot do once it
- * has keys and a sandbox. It also reads resolv.conf for the forwarder.
+ * has keys and a sandbox. It also reads resolv.conf and the routes for the forwarder.
  */
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -22,12 +22,12 @@ serve_forwarder(const struct dns_config *c, int sock)
 {
 	struct pollfd fds[] = {{.fd = SUBPROCESS_PARENT_FD, .events = POLLIN},
 	    {.fd = sock, .events = POLLIN}};
-	struct dns_servers servers;
+	struct dns_server_table servers;
 	char byte;
 
 	while (poll(fds, 2, -1) > 0 && fds[0].revents == 0 &&
 	       recv(sock, &byte, 1, MSG_DONTWAIT) == 1) {
-		dns_servers_read(&servers, c->uses_exit_node);
+		dns_servers_read(&servers, c);
 		(void)send(sock, &servers, sizeof(servers),
 		    MSG_DONTWAIT | MSG_NOSIGNAL);
 	}

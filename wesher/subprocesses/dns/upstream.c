@@ -7,7 +7,7 @@
 #include "wesher/subprocesses/dns/dns_int.h"
 #include "wesher/shared/lib/lib.h"
 
-#define RESOLV_CONF_LIFETIME US_PER_S
+#define SERVERS_LIFETIME     US_PER_S
 #define TICK_INTERVAL	     (DNS_READY_TIMEOUT_MS / 3 * US_PER_MS)
 #define PROBE_INTERVAL	     (15 * US_PER_S)
 #define LOST_PROBES_MAX	     6
@@ -47,41 +47,50 @@ service_is_silent(const struct dns_upstream *u)
 	return u->lost_probes >= LOST_PROBES_MAX;
 }
 
+void
+dns_upstream_init(struct dns_upstream *u, const struct dns_shared *shared)
+{
+	unsigned i;
+
+	*u = (struct dns_upstream){.shared = shared, .probe = -1};
+	for (i = 0; i <= DNS_OTHER_NAMES; i++)
+		u->health[i].test = -1;
+}
+
 /* This process cannot open files, so it asks the monitor. */
 static void
-refresh_host_servers(struct dns_upstream *u, int64_t now)
+refresh_servers(struct dns_upstream *u, int64_t now)
 {
-	if (now < u->host_expires)
+	if (now < u->servers_expire)
 		return;
-	u->host_expires = now + RESOLV_CONF_LIFETIME;
+	u->servers_expire = now + SERVERS_LIFETIME;
 	if (send(SUBPROCESS_PARENT_FD, "", 1, MSG_NOSIGNAL) != 1 ||
-	    recv(SUBPROCESS_PARENT_FD, &u->host, sizeof(u->host), 0) !=
-		sizeof(u->host))
+	    recv(SUBPROCESS_PARENT_FD, &u->servers, sizeof(u->servers), 0) !=
+		sizeof(u->servers))
 		_exit(1);
 }
 
 void
-dns_upstream_list(struct dns_upstream *u, int64_t now, struct dns_servers *out)
+dns_upstream_list(struct dns_upstream *u, int64_t now, unsigned domain,
+    struct dns_servers *out)
 {
 	const struct dns_config *c = &u->shared->conf;
+	const struct dns_servers *known = &u->servers.of[domain];
 	unsigned i, first = 0;
 
 	*out = (struct dns_servers){0};
-	if (c->nameserver.len != 0) {
-		out->v[out->n++].addr = c->nameserver;
-		return;
-	}
-	refresh_host_servers(u, now);
+	refresh_servers(u, now);
 	/* After a restart, the tunnel works before the exit node's offer is known. */
-	if (c->uses_exit_node &&
+	if (c->uses_exit_node && domain == DNS_OTHER_NAMES &&
+	    c->nameserver.len == 0 &&
 	    u->shared->view->exit_node != DNS_EXIT_WITHOUT_SERVICE &&
-	    (!service_is_silent(u) || u->host.n == 0))
+	    (!service_is_silent(u) || known->n == 0))
 		out->v[out->n++] = service(u);
-	for (i = 0; i < u->host.n; i++)
-		if (ipaddr_eq(&u->host.v[i].addr, &u->last_good))
+	for (i = 0; i < known->n; i++)
+		if (ipaddr_eq(&known->v[i].addr, &u->last_good))
 			first = i;
-	for (i = 0; i < u->host.n && out->n < DNS_SERVERS_MAX; i++)
-		out->v[out->n++] = u->host.v[(first + i) % u->host.n];
+	for (i = 0; i < known->n && out->n < DNS_SERVERS_MAX; i++)
+		out->v[out->n++] = known->v[(first + i) % known->n];
 }
 
 /* Connect after setting a socket option, unless its length is 0. */
@@ -108,28 +117,29 @@ connect_with(const struct dns_server *s, int type, int option,
 
 /*
  * The kill switch lets this user pass, so the socket itself must keep the query in the
- * tunnel. A private --dns may also be on a directly connected network.
+ * tunnel. A private nameserver that was chosen may also be on a directly connected network.
  */
 int
 dns_upstream_connect(
     const struct dns_config *c, const struct dns_server *s, int type)
 {
 	const int on = 1;
-	int fd;
 
-	if (!c->uses_exit_node)
+	if (!c->uses_exit_node || ipaddr_is_loopback(&s->addr))
 		return connect_with(s, type, 0, NULL, 0);
-	if (s->addr.len == 4 && in_private_nets(&s->addr) &&
-	    (fd = connect_with(s, type, SO_DONTROUTE, &on, sizeof(on))) != -1)
-		return fd;
+	if (s->is_on_link)
+		return connect_with(s, type, SO_DONTROUTE, &on, sizeof(on));
 	return connect_with(
 	    s, type, SO_BINDTODEVICE, c->interface, sizeof(c->interface));
 }
 
 void
-dns_upstream_answered(struct dns_upstream *u, const struct dns_server *s)
+dns_upstream_answered(
+    struct dns_upstream *u, unsigned domain, const struct dns_server *s)
 {
-	u->failures = 0;
+	u->health[domain].failures = 0;
+	if (domain != DNS_OTHER_NAMES)
+		return;
 	u->has_loop = false;
 	if (dns_is_service(s))
 		u->lost_probes = 0;
@@ -138,9 +148,9 @@ dns_upstream_answered(struct dns_upstream *u, const struct dns_server *s)
 }
 
 void
-dns_upstream_failed(struct dns_upstream *u)
+dns_upstream_failed(struct dns_upstream *u, unsigned domain)
 {
-	u->failures += u->failures < FAILURES_MAX;
+	u->health[domain].failures += u->health[domain].failures < FAILURES_MAX;
 	u->probe_at = 0;
 }
 
@@ -169,46 +179,75 @@ probe_service(struct dns_upstream *u, int64_t now)
 }
 
 /* An exit node need not have a nameserver, so one from resolv.conf is tested only to end an
- * earlier fault. Returns false if no answer is to be awaited. */
-static bool
-begin_test(struct dns_upstream *u, int64_t now)
+ * earlier fault. */
+static void
+begin_test(struct dns_upstream *u, int64_t now, unsigned domain)
 {
 	const struct dns_config *c = &u->shared->conf;
+	const bool is_chosen = domain == DNS_OTHER_NAMES
+				   ? c->nameserver.len != 0
+				   : domain < c->domains.n;
+	struct dns_health *h = &u->health[domain];
 	struct dns_servers servers;
 
-	u->probe_at = u->test_poll_at = u->test_polls = 0;
-	if (c->nameserver.len == 0 && u->failures < FAILURES_MAX)
-		return false;
-	dns_upstream_list(u, now, &servers);
+	if (!is_chosen && h->failures < FAILURES_MAX)
+		return;
+	dns_upstream_list(u, now, domain, &servers);
 	if (servers.n > 0)
-		u->test = dns_upstream_connect(c, &servers.v[0], SOCK_DGRAM);
-	if (u->test == -1)
-		u->failures = FAILURES_MAX;
-	return u->test != -1;
+		h->test = dns_upstream_connect(c, &servers.v[0], SOCK_DGRAM);
+	if (h->test == -1)
+		h->failures = FAILURES_MAX;
 }
 
 /* Any reply shows that the nameserver is alive. Returns false once the test is over. */
 static bool
-continue_test(struct dns_upstream *u, int64_t now)
+poll_test(struct dns_health *h, unsigned polls)
 {
 	bool is_answered;
 	char byte;
 
-	if (u->test == -1 && !begin_test(u, now))
+	if (h->test == -1)
 		return false;
-	if (now < u->test_poll_at)
+	is_answered = recv(h->test, &byte, 1, 0) == 1;
+	if (is_answered || polls == TEST_POLLS) {
+		h->failures = is_answered ? 0 : FAILURES_MAX;
+		close(h->test);
+		h->test = -1;
+	} else if (polls % TEST_POLLS_PER_QUERY == 0)
+		(void)send(h->test, query, sizeof(query) - 1, 0);
+	return h->test != -1;
+}
+
+/* Returns false once the tests of all nameservers are over. */
+static bool
+continue_tests(struct dns_upstream *u, int64_t now)
+{
+	unsigned i, running = 0;
+
+	if (u->test_polls > 0 && now < u->test_poll_at)
 		return true;
-	is_answered = recv(u->test, &byte, 1, 0) == 1;
-	if (is_answered || u->test_polls == TEST_POLLS) {
-		u->failures = is_answered ? 0 : FAILURES_MAX;
-		close(u->test);
-		u->test = -1;
-		return false;
+	for (i = 0; i <= DNS_OTHER_NAMES; i++) {
+		if (u->test_polls == 0)
+			begin_test(u, now, i);
+		running += poll_test(&u->health[i], u->test_polls);
 	}
-	if (u->test_polls++ % TEST_POLLS_PER_QUERY == 0)
-		(void)send(u->test, query, sizeof(query) - 1, 0);
+	u->probe_at = 0;
+	u->test_polls = running > 0 ? u->test_polls + 1 : 0;
 	u->test_poll_at = now + TEST_POLL_INTERVAL;
-	return true;
+	return running > 0;
+}
+
+static unsigned
+list_faults(const struct dns_upstream *u)
+{
+	unsigned i, faults = (service_is_silent(u) ? DNS_SERVICE_SILENT : 0) |
+			     (u->has_loop ? DNS_LOOP : 0);
+
+	for (i = 0; i <= DNS_OTHER_NAMES; i++)
+		if (u->health[i].failures == FAILURES_MAX)
+			faults |= i == DNS_OTHER_NAMES ? DNS_UPSTREAM_SILENT
+						       : DNS_DOMAIN_SILENT(i);
+	return faults;
 }
 
 int64_t
@@ -217,23 +256,21 @@ dns_upstream_tick(struct dns_upstream *u, int64_t now)
 	const struct dns_config *c = &u->shared->conf;
 	const unsigned wanted = u->shared->view->tests_wanted;
 	const bool is_testing = wanted != *u->shared->tests_done &&
-				continue_test(u, now);
+				continue_tests(u, now);
 
-	if (!c->uses_exit_node && c->nameserver.len == 0)
+	if (!c->uses_exit_node && c->nameserver.len == 0 &&
+	    c->domains.members[0] == '\0')
 		u->tick_at = NEVER;
 	if (c->uses_exit_node && u->shared->view->exit_node == DNS_NO_EXIT)
-		u->failures = 0;
+		u->health[DNS_OTHER_NAMES].failures = 0;
 	if (now >= u->tick_at) {
 		u->tick_at = now + TICK_INTERVAL;
 		probe_service(u, now);
 		dns_signal_ready(
-		    c, c->nameserver.len != 0 ||
+		    c, !c->uses_exit_node || c->nameserver.len != 0 ||
 			   (expects_service(u) && !service_is_silent(u)));
 	}
-	*u->shared->faults =
-	    (service_is_silent(u) ? DNS_SERVICE_SILENT : 0) |
-	    (u->has_loop ? DNS_LOOP : 0) |
-	    (u->failures == FAILURES_MAX ? DNS_UPSTREAM_SILENT : 0);
+	*u->shared->faults = list_faults(u);
 	if (is_testing)
 		return earlier(u->tick_at, u->test_poll_at);
 	*u->shared->tests_done = wanted;

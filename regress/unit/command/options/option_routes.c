@@ -59,6 +59,9 @@ test_taken(void **state)
 	assert_string_equal(
 	    ipnet_str(real_network(&c.ranges, c.ranges.advertised), buf),
 	    "192.168.1.1/32");
+	assert_int_equal(parse("--domain Corp.=192.0.2.53,Mesh.Example."), 0);
+	assert_string_equal(c.ranges.domains.members, "mesh.example");
+	assert_string_equal(c.ranges.domains.v[0].name, "corp");
 	assert_int_equal(parse("device add phone --full-tunnel"), 0);
 	assert_string_equal(o.name, "phone");
 }
@@ -83,6 +86,12 @@ test_refused(void **state)
 	    {"--accept-routes fd00::/8", "overlap the overlay network fd77:"},
 	    {"--advertise-routes fe80::/64", "link-local"},
 	    {"--accept-routes =192.168.1.0/24", "a member's name"},
+	    {"--domain *.example", "expected a domain"},
+	    {"--domain a.example,b.example", "the members have one domain"},
+	    {"--domain corp=192.0.2.53:53", "without a port"},
+	    {"--domain a=192.0.2.1,a=192.0.2.2", "only one nameserver"},
+	    {"--domain a=192.0.2.1 --dns none", "cannot be used with"},
+	    {"--share-exit-node yes", "wired, always or never"},
 	    {"--accept-routes true", "expected a network"},
 	    {"--exit-node 10.1.2.3",
 		"--exit-node 10.1.2.3: expected a member's"},

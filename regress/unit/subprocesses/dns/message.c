@@ -8,9 +8,10 @@
 
 #include "wesher/subprocesses/dns/dns_int.h"
 
-enum { A = 1, PTR = 12, AAAA = 28, DS = 43, FORWARDED = -1 };
+enum { A = 1, PTR = 12, AAAA = 28, DS = 43, AXFR = 252, FORWARDED = -1 };
 
 static struct dns_hosts hosts;
+static const char *domain = "";
 static struct dns_question q;
 static uint8_t b[DNS_QUERY_MAX];
 
@@ -33,7 +34,7 @@ static int
 ask(const char *name, uint8_t type)
 {
 	assert_true(dns_parse_query(b, write_query(name, type), &q));
-	return dns_answer(b, &q, &hosts) == 0 ? FORWARDED : b[7];
+	return dns_answer(b, &q, &hosts, domain) == 0 ? FORWARDED : b[7];
 }
 
 static void
@@ -72,6 +73,47 @@ test_addresses(void **state)
 }
 
 static void
+test_names_below_members(void **state)
+{
+	(void)state;
+	assert_int_equal(ask("www.dev.internal", A), FORWARDED);
+	domain = "mesh.example";
+	assert_int_equal(ask("dev.Mesh.example", A), 1);
+	assert_int_equal(ask("a.b.dev.mesh.example", A), 1);
+	assert_int_equal(ask("a.six.lab.mesh.example", AAAA), 1);
+	assert_int_equal(ask("dev.internal", A), 1);
+	assert_int_equal(ask("_acme-challenge.dev.mesh.example", A), FORWARDED);
+	assert_int_equal(ask("shop.mesh.example", A), FORWARDED);
+	assert_int_equal(ask("dev.xmesh.example", A), FORWARDED);
+	assert_int_equal(ask("mesh.example", A), FORWARDED);
+	assert_int_equal(ask("3.2.1.10.in-addr.arpa", PTR), 1);
+	assert_string_equal((char *)b + q.end + 12, "\3Dev\4mesh\7example");
+	domain = "";
+}
+
+static void
+test_longest_domain_wins(void **state)
+{
+	const struct dns_domains d = {
+	    .n = 2, .v = {{.name = "corp"}, {.name = "lab.corp"}}};
+
+	(void)state;
+	assert_int_equal(dns_domain_of(&d, "corp"), 0);
+	assert_int_equal(dns_domain_of(&d, "a.xlab.corp"), 0);
+	assert_int_equal(dns_domain_of(&d, "a.lab.corp"), 1);
+	assert_int_equal(dns_domain_of(&d, "corp.example"), DNS_OTHER_NAMES);
+	assert_int_equal(dns_domain_of(&d, ""), DNS_OTHER_NAMES);
+}
+
+static void
+test_zone_transfer_is_refused(void **state)
+{
+	(void)state;
+	assert_int_equal(ask("example", AXFR), 0);
+	assert_int_equal(b[3] & 0xf, DNS_REFUSED);
+}
+
+static void
 test_edns_is_echoed(void **state)
 {
 	static const uint8_t opt[11] = {0, 0, 41, 4, 208};
@@ -80,7 +122,7 @@ test_edns_is_echoed(void **state)
 	(void)state;
 	memcpy(b + len - sizeof(opt), opt, sizeof(opt));
 	assert_true(dns_parse_query(b, len, &q));
-	assert_int_equal(dns_answer(b, &q, &hosts), len);
+	assert_int_equal(dns_answer(b, &q, &hosts, ""), len);
 	assert_int_equal(b[11], 1);
 	assert_memory_equal(b + q.end, opt, sizeof(opt));
 }
@@ -94,7 +136,7 @@ test_malformed_queries(void **state)
 	(void)state;
 	b[DNS_HEADER_LEN + 4] = '.';
 	assert_true(dns_parse_query(b, len, &q));
-	assert_int_equal(dns_answer(b, &q, &hosts), 0);
+	assert_int_equal(dns_answer(b, &q, &hosts, ""), 0);
 	while (len-- > 0)
 		assert_false(dns_parse_query(b, len, &q));
 	memset(name, 'a', 253);
@@ -112,7 +154,7 @@ test_replies(void **state)
 
 	(void)state;
 	assert_int_equal(dns_reply_code(b, b, write_query("a", A)), -1);
-	assert_int_equal(dns_reply_code(b, reply, sizeof(reply)), DNS_NXDOMAIN);
+	assert_int_equal(dns_reply_code(b, reply, sizeof(reply)), 3);
 	assert_int_equal(dns_reply_code(b, reply, sizeof(reply) - 1), -1);
 	reply[1]++;
 	assert_int_equal(dns_reply_code(b, reply, sizeof(reply)), -1);
@@ -124,6 +166,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_names),
 	    cmocka_unit_test(test_addresses),
+	    cmocka_unit_test(test_names_below_members),
+	    cmocka_unit_test(test_longest_domain_wins),
+	    cmocka_unit_test(test_zone_transfer_is_refused),
 	    cmocka_unit_test(test_edns_is_echoed),
 	    cmocka_unit_test(test_malformed_queries),
 	    cmocka_unit_test(test_replies),

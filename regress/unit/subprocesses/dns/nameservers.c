@@ -1,4 +1,4 @@
-/* Which lines of resolv.conf the forwarder uses. */
+/* Which lines of resolv.conf the forwarder uses, and which nameservers are neighbours. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,10 +39,54 @@ test_lines(void **state)
 	assert_string_equal(ipaddr_str(&public.v[1].addr, buf), "2001:db8::1");
 }
 
+/* Add a line as the kernel prints it in /proc/net/route. */
+static void
+add_route(FILE *f, const char *link, const char *prefix, bool has_gateway)
+{
+	struct ipnet net;
+	uint32_t to;
+
+	assert_int_equal(ipnet_parse(prefix, &net), 0);
+	memcpy(&to, net.ip.b, sizeof(to));
+	fprintf(f, "%s\t%08X\t00000000\t%04X\t0\t0\t0\t%08X\t0\t0\t0\n", link,
+	    to, has_gateway ? 3 : 1,
+	    htonl((uint32_t)(~0ULL << (32 - net.bits))));
+}
+
+static bool
+is_on_link(FILE *routes, const char *text)
+{
+	struct ipaddr a;
+
+	assert_int_equal(ipaddr_parse(text, &a), 0);
+	assert_int_equal(fseek(routes, 0, SEEK_SET), 0);
+	return dns_is_on_link(routes, &a, "wgoverlay");
+}
+
+static void
+test_on_link(void **state)
+{
+	FILE *f = tmpfile();
+
+	(void)state;
+	assert_non_null(f);
+	fputs("Iface\tDestination\tGateway\n", f);
+	add_route(f, "ppp0", "0.0.0.0/0", false);
+	add_route(f, "eth0", "192.168.0.0/16", false);
+	add_route(f, "eth0", "192.168.2.0/24", true);
+	add_route(f, "wgoverlay", "192.168.3.0/24", false);
+	assert_true(is_on_link(f, "192.168.1.53"));
+	assert_false(is_on_link(f, "192.168.2.53"));
+	assert_false(is_on_link(f, "192.168.3.53"));
+	assert_false(is_on_link(f, "172.16.0.53"));
+	assert_int_equal(fclose(f), 0);
+}
+
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_lines)};
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_lines), cmocka_unit_test(test_on_link)};
 
 	return cmocka_run_group_tests_name("nameservers", tests, NULL, NULL);
 }
