@@ -56,7 +56,7 @@ container_add() { # NAME HOST [IFACE]
 	c_iface=${3:-eth9}
 	wire_add "c-$2"
 	plug "$2" eth9 "c-$2" 172.17.0.1/16
-	[ $# -lt 3 ] || on "$2" sh -c "ip link set eth9 down name $3; ip link set $3 up"
+	[ $# -lt 3 ] || on "$2" sh -c "ip link set eth9 down; ip link set eth9 name $3; ip link set $3 up"
 	machine_add "$1" "c-$2" 172.17.0.2/16 172.17.0.1
 	forwarding "$2" 1
 	on "$2" nft "add table ip docker
