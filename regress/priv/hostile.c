@@ -496,7 +496,8 @@ judge_line(
 		return;
 	}
 	snprintf(alias, sizeof(alias), "%s." MESH_DOMAIN, h.self);
-	if (strcmp(name, alias) == 0 && ipaddr_eq(&a, &h.self_addr))
+	/* A run may end between a change of the own address and the next write. */
+	if (strcmp(name, alias) == 0 && ipnet_contains(&h.overlay, &a))
 		return;
 	if ((what = hostile_bad_addr(&h, &a, any, false)) != NULL ||
 	    (what = hostile_bad_name(&h, name, true)) != NULL)
