@@ -276,6 +276,24 @@ find_lacking_routes(const struct policy_env *e, uint8_t len, struct priv_net *n)
 	}
 }
 
+/* The kernel goes by the interface at which a packet arrives, so it would drop the replies. */
+static void
+find_lacking_forwarding(const struct policy_env *e, struct priv_net *n)
+{
+	const struct route_options *r = &e->pol->ranges;
+	const struct rtnl_own *o;
+	size_t i;
+
+	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
+		for (i = 0; o->net.ip.len == 4 && i < r->nadvertised; i++)
+			if (o->net.bits < 32 &&
+			    ipnet_covers(
+				&o->net, real_network(r, &r->advertised[i])) &&
+			    !rtnl_forwards(4, o->ifindex))
+				n->lacks_forwarding[i / 8] |=
+				    (uint8_t)(1 << i % 8);
+}
+
 void
 subnets_fill_net(struct priv *p, struct priv_net *n)
 {
@@ -290,6 +308,8 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 		set_link(p);
 	n->forwards = host_forwards(r) &&
 		      rtnl_forwards(e->pol->overlay.ip.len, 0);
+	if (n->forwards)
+		find_lacking_forwarding(e, n);
 	if (r->nadvertised > 0 || r->is_exit_node)
 		find_lacking_routes(e, e->pol->overlay.ip.len, n);
 	if (policy_is_dual_stack(e)) {

@@ -49,6 +49,7 @@ struct checkup {
 	char interface[IFNAMSIZ];
 	uid_t uid; /* of the caller, since routes can depend on it */
 	json_t *status; /* from before the probes */
+	bool is_trace;
 };
 
 /* cmd_monitor.c */
@@ -120,7 +121,7 @@ json_t *finding_new(enum problem_code code, const char *subject,
 /* Replace the code's usual remedy. Returns the finding. */
 json_t *finding_with_remedy(json_t *finding, const char *remedy);
 enum problem_code finding_code(const json_t *finding);
-/* Add a finding unless the list explains it, and remove what it explains. */
+/* Take a finding or NULL. Add it unless the list explains it, and remove what it explains. */
 void finding_merge(json_t *list, json_t *finding);
 
 /* doctor_host.c */
@@ -131,6 +132,9 @@ json_t *host_route_conflict(const char *subject, const struct kernel_route *r);
 bool member_has_tunnel(const json_t *member);
 /* Returns a list of findings. */
 json_t *host_test_routes(const struct checkup *k);
+/* Merge into the problems what explains the silent tunnels of probes_run(). */
+void host_test_uplink(
+    const struct checkup *k, const json_t *probes, json_t *problems);
 /* Returns a note, or NULL. */
 json_t *host_test_connectivity_check(const struct checkup *k);
 /* Returns the address that a program would try first; its length is 0 if there is none. */

@@ -19,6 +19,8 @@
 #define PROBE_DEADLINE	      (8500 * US_PER_MS)
 #define FINAL_DEADLINE	      (9500 * US_PER_MS)
 
+#define LOSS_REPORTED 20 /* percent */
+
 /* Each request needs a connection of its own. Only a trace makes the last one. */
 enum purpose { FIRST_STATUS, PROBE, FINDINGS, LAST_STATUS, QUESTION, PURPOSES };
 
@@ -27,7 +29,6 @@ struct run {
 	int64_t started;
 	int fd[PURPOSES];
 	struct icmp_echo echo;
-	bool is_trace;
 	struct attempt attempt;
 };
 
@@ -95,7 +96,13 @@ judge_pings(const json_t *probes, json_t *found, json_t *notes)
 	size_t i;
 
 	for (i = 0; (m = json_array_get(members, i)) != NULL; i++)
-		if (reply_is(m, "ping", "limited"))
+		if (reply_number(m, "loss") >= LOSS_REPORTED)
+			json_array_append_new(notes,
+			    finding_new(NOTE_PACKET_LOSS, reply_raw(m, "name"),
+				"%lld %% of the pings through its tunnel get "
+				"no answer",
+				reply_number(m, "loss")));
+		else if (reply_is(m, "ping", "limited"))
 			json_array_append_new(found,
 			    finding_new(PROBLEM_MTU, reply_raw(m, "name"),
 				"only packets of up to %lld bytes pass its "
@@ -183,7 +190,8 @@ hand_over(const struct run *r, const json_t *found)
 static int
 collect(const struct run *r, const json_t *found, json_t *report)
 {
-	const bool has_old_findings = r->is_trace || !hand_over(r, found);
+	const bool has_old_findings = r->checkup.is_trace ||
+				      !hand_over(r, found);
 	json_t *status = ask_status(r, LAST_STATUS, FINAL_DEADLINE), *p;
 	json_t *problems = json_object_get(report, "problems");
 	size_t i;
@@ -202,7 +210,7 @@ collect(const struct run *r, const json_t *found, json_t *report)
 			json_array_append(problems, p);
 	for (i = 0; (p = json_array_get(found, i)) != NULL; i++)
 		if (finding_code(p) != PROBLEM_HOST_FIREWALL)
-			finding_merge(problems, p);
+			finding_merge(problems, json_incref(p));
 	json_array_extend(
 	    json_object_get(report, "notes"), json_object_get(status, "notes"));
 	json_array_extend(
@@ -230,14 +238,14 @@ is_conclusive(const struct run *r, const json_t *probes)
 {
 	const struct attempt *a = &r->attempt;
 
-	if (r->is_trace && a->outcome == OUTCOME_UNTRIED &&
+	if (r->checkup.is_trace && a->outcome == OUTCOME_UNTRIED &&
 	    a->host != r->checkup.status &&
 	    (a->host != a->via || a->via == NULL ||
 		!reply_is(a->probe, "tunnel", "ok")))
 		log_errorx("cannot ping %s through the mesh; add a TCP port to "
 			   "the target",
 		    a->name);
-	else if (!r->is_trace && probes == NULL)
+	else if (!r->checkup.is_trace && probes == NULL)
 		log_errorx("the tunnels were not tested; try again, or restart "
 			   "the daemon");
 	else
@@ -253,24 +261,27 @@ examine(struct run *r, json_t *report)
 	struct task prober;
 	int ret;
 
-	if (r->is_trace)
+	if (r->checkup.is_trace)
 		attempt_locate(&r->attempt, &r->checkup);
 	prober = task_start(probe, r);
-	if (r->is_trace)
+	if (r->checkup.is_trace)
 		try_target(r);
-	found = r->is_trace ? json_array() : test_host(r);
+	found = r->checkup.is_trace ? json_array() : test_host(r);
 	probes = task_finish(prober, r->started + PROBE_DEADLINE);
 	judge_pings(probes, found, json_object_get(report, "notes"));
 	judge_firewalls(probes, found, json_object_get(report, "notes"));
 	json_array_append_new(json_object_get(report, "notes"),
 	    host_test_connectivity_check(&r->checkup));
-	if (!r->is_trace && reply_number(probes, "skipped") > 0)
+	if (!r->checkup.is_trace && reply_number(probes, "skipped") > 0)
 		json_array_append_new(json_object_get(report, "notes"),
 		    finding_new(NOTE_NOT_PROBED,
 			reply_raw(r->checkup.status, "name"),
 			"%lld of its tunnels were not probed",
 			reply_number(probes, "skipped")));
-	if ((ret = collect(r, found, report)) == 0 && r->is_trace) {
+	ret = collect(r, found, report);
+	host_test_uplink(
+	    &r->checkup, probes, json_object_get(report, "problems"));
+	if (ret == 0 && r->checkup.is_trace) {
 		r->attempt.probe = json_array_get(
 		    json_object_get(probes, "members"), 0);
 		trace_judge(&r->attempt, r->checkup.status, report);
@@ -290,14 +301,14 @@ examine_daemon(const struct conf *c, const struct options *o, json_t *report)
 {
 	struct run r = {.started = clock_now(),
 	    .checkup.uid = geteuid(),
-	    .is_trace = o->operand != NULL};
+	    .checkup.is_trace = o->operand != NULL};
 	int i, ret;
 
 	if (daemon_interface(c, o, r.checkup.interface) == -1)
 		return -1;
-	if (r.is_trace)
+	if (r.checkup.is_trace)
 		attempt_prepare(&r.attempt, o->operand);
-	for (i = 0; i < (r.is_trace ? PURPOSES : QUESTION); i++)
+	for (i = 0; i < (r.checkup.is_trace ? PURPOSES : QUESTION); i++)
 		if ((r.fd[i] = daemon_connect_as_root(c, o)) == -1)
 			return -1;
 	icmp_echo_open(&r.echo, r.checkup.interface);

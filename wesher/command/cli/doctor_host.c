@@ -1,7 +1,10 @@
 /*
- * The doctor's tests of this host: do programs find the members' routes and names, and has
- * a daemon that is gone left anything in the kernel?
+ * The doctor's tests of this host: does its uplink work, do programs find the members' routes
+ * and names, and has a daemon that is gone left anything in the kernel?
  */
+#include <sys/ioctl.h>
+#include <net/if_arp.h>
+
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
@@ -141,6 +144,108 @@ host_test_routes(const struct checkup *k)
 			    found, test_prefix(k, reply_raw(route, "prefix")));
 	}
 	return found;
+}
+
+/* Returns a finding about the first hop of that route, or NULL. */
+static json_t *
+test_first_hop(int sock, const char *self, const struct kernel_route *r)
+{
+	struct sockaddr_in gateway = {.sin_family = AF_INET};
+	char text[IPADDR_STRLEN];
+	struct ifreq link = {0};
+	struct arpreq arp = {0};
+
+	strlcpy(link.ifr_name, r->interface, sizeof(link.ifr_name));
+	if (ioctl(sock, SIOCGIFFLAGS, &link) == 0 &&
+	    !(link.ifr_flags & IFF_RUNNING))
+		return finding_with_remedy(
+		    finding_new(PROBLEM_NO_NETWORK, self,
+			"its link %s has no carrier", r->interface),
+		    "Check the cable or the Wi-Fi.");
+	memcpy(&gateway.sin_addr, r->gateway.b, sizeof(gateway.sin_addr));
+	memcpy(&arp.arp_pa, &gateway, sizeof(gateway));
+	strlcpy(arp.arp_dev, r->interface, sizeof(arp.arp_dev));
+	if (r->gateway.len == 0 || ioctl(sock, SIOCGARP, &arp) == -1 ||
+	    (arp.arp_flags & ATF_COM))
+		return NULL;
+	return finding_with_remedy(
+	    finding_new(PROBLEM_NO_NETWORK, self,
+		"its gateway %s on %s does not answer",
+		ipaddr_str(&r->gateway, text), r->interface),
+	    "Check the router, and the default route of this host.");
+}
+
+static bool
+answers(const json_t *probe)
+{
+	return reply_is(probe, "tunnel", "ok") ||
+	       reply_is_true(probe, "outside") ||
+	       reply_number(probe, "mtu") > 0;
+}
+
+/* Returns the route of WireGuard's packets to the member. *to has no length without one. */
+static struct kernel_route
+route_to_member(const struct checkup *k, const json_t *probe, struct ipaddr *to)
+{
+	const json_t *member = path_find_name(
+	    k->status, reply_raw(probe, "name"));
+	const char *at = reply_raw(member, "endpoint");
+	char host[CONF_JOINLEN];
+	uint16_t port;
+
+	if (at[0] == '\0' && !reply_is_true(probe, "behind_nat"))
+		at = reply_raw(probe, "addr");
+	if (host_port_parse(at, host, sizeof(host), &port) &&
+	    ipaddr_parse(host, to) == 0)
+		return kernel_route_to(to, geteuid());
+	to->len = 0;
+	return (struct kernel_route){0};
+}
+
+/* A tunnel that works refutes a fault of the carrier or the gateway. */
+void
+host_test_uplink(
+    const struct checkup *k, const json_t *probes, json_t *problems)
+{
+	const json_t *members = json_object_get(probes, "members"), *m;
+	const char *self = reply_raw(k->status, "name");
+	const int sock = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct name_list silent = {0};
+	char text[sizeof(silent.text) + 64] = "";
+	bool is_cut_off = true;
+	struct kernel_route r;
+	struct ipaddr to;
+	size_t i;
+
+	for (i = 0; (m = json_array_get(members, i)) != NULL; i++)
+		is_cut_off = is_cut_off && !answers(m);
+	for (i = 0; (m = json_array_get(members, i)) != NULL; i++) {
+		if (reply_is(m, "tunnel", "ok") ||
+		    reply_is(m, "tunnel", "older"))
+			continue;
+		r = route_to_member(k, m, &to);
+		if (r.is_on_link && strcmp(r.interface, k->interface) == 0)
+			finding_merge(problems,
+			    finding_with_remedy(
+				finding_new(PROBLEM_ROUTE_CONFLICT,
+				    reply_raw(m, "name"),
+				    "this host routes its endpoint %s into the "
+				    "tunnel",
+				    ipaddr_str(&to, text)),
+				"Delete that route: see `ip route get`."));
+		else if (is_cut_off && r.interface[0] != '\0')
+			finding_merge(problems, test_first_hop(sock, self, &r));
+		if (!reply_is_true(m, "behind_nat"))
+			name_list_add(&silent, reply_raw(m, "addr"));
+	}
+	if (sock != -1)
+		close(sock);
+	name_list_append(text, sizeof(text), "it has tried", &silent);
+	/* The daemon takes a while to give these members up. */
+	if (is_cut_off && silent.n > 0 && !k->is_trace)
+		finding_merge(problems,
+		    finding_new(PROBLEM_MEMBERS_LOST, self,
+			"no member with a reachable address answers%s", text));
 }
 
 /* NetworkManager binds its test to the uplink, where the kill switch refuses it. */

@@ -51,10 +51,12 @@ finding_merge(json_t *list, json_t *finding)
 	size_t i;
 
 	for (i = 0; i < json_array_size(list); i++)
-		if (explains(json_array_get(list, i), finding))
+		if (explains(json_array_get(list, i), finding)) {
+			json_decref(finding);
 			return;
+		}
 	while (i-- > 0)
 		if (explains(finding, json_array_get(list, i)))
 			json_array_remove(list, i);
-	json_array_append(list, finding);
+	json_array_append_new(list, finding);
 }

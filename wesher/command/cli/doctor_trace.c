@@ -195,6 +195,18 @@ judge_route(struct trace *t)
 			    a->host != NULL ? t->target : prefix, &a->kernel));
 }
 
+/* A proxy or a local address can answer in the place of a member whose tunnel is dead. */
+static bool
+is_answered_by_other(const struct attempt *a)
+{
+	const enum problem_code code = finding_code(a->probe);
+
+	return a->via != NULL &&
+	       (a->kernel.is_local ||
+		   (code != PROBLEM_HOST_FIREWALL && code != PROBLEM_UNKNOWN &&
+		       problem_breaks_tunnel(code)));
+}
+
 static void
 judge_tunnel(struct trace *t)
 {
@@ -216,7 +228,10 @@ judge_tunnel(struct trace *t)
 	    fail_if_listed(t, P(NO_ROUTER), reply_raw(a->route, "prefix")) ||
 	    fail_if_listed(t, CUT_OFF & ~P(OVERLAY_MISMATCH), NULL))
 		return;
-	if (reply_is(a->via, "state", "left"))
+	if (finding_code(a->probe) == PROBLEM_ROUTE_CONFLICT)
+		fail(t, finding_new(PROBLEM_ROUTE_CONFLICT, t->via, "%s",
+			    reply_raw(a->probe, "cause")));
+	else if (reply_is(a->via, "state", "left"))
 		fail(t, finding_with_remedy(finding_new(PROBLEM_UNKNOWN, t->via,
 						"it has left the mesh"),
 			    "Run `wesher up` on that host."));
@@ -398,8 +413,9 @@ trace_judge(const struct attempt *a, const json_t *status, json_t *report)
 	    .target = a->name,
 	    .via = reply_raw(a->via, "name"),
 	    .service = "ping",
-	    .was_reached = a->outcome == OUTCOME_ANSWERED ||
-			   a->outcome == OUTCOME_RESET};
+	    .was_reached = (a->outcome == OUTCOME_ANSWERED ||
+			       a->outcome == OUTCOME_RESET) &&
+			   !is_answered_by_other(a)};
 	size_t i;
 
 	if (a->to.ip.len != 0)

@@ -171,24 +171,15 @@ review_device(const struct review *r, const json_t *device)
 	const json_t *status = r->mesh.status;
 	const json_t *gateway = path_find_name(
 	    status, reply_raw(device, "gateway"));
-	const struct query dns = {path_party(status, device, gateway),
-	    path_party(status, gateway, gateway), .proto = IPPROTO_UDP,
-	    .port = DNS_PORT};
-	const char *name = dns.from.name;
+	const struct party from = path_party(status, device, gateway);
 
 	if (r->mesh.signed_rules == NULL && gateway != status)
 		return;
-	if (!rules_reach(r->rules, &(struct reach){.from = &dns.from}))
+	if (!rules_reach(r->rules, &(struct reach){.from = &from}))
 		log_warnx("%s cuts off the device %s; to keep it, add a line "
 			  "like \"pass from %s to %s\"",
-		    r->file, name, name, dns.to.name);
-	else if (rules_verdict(r->rules, &dns) == 0 &&
-		 (r->present == NULL || rules_verdict(r->present, &dns) != 0))
-		log_warnx(
-		    "%s cuts off the DNS of the device %s, but only if you "
-		    "added it with the gateway's overlay address as --dns; in "
-		    "that case, add \"pass from %s to %s udp 53\"",
-		    r->file, name, name, dns.to.name);
+		    r->file, from.name, from.name,
+		    path_party(status, gateway, gateway).name);
 }
 
 static void

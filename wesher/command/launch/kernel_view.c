@@ -26,6 +26,8 @@ read_route(struct netlink_data d, void *arg)
 	netlink_get(d, RTA_TABLE, &route->table, sizeof(route->table));
 	if (if_indextoname(ifindex, route->interface) == NULL)
 		route->interface[0] = '\0';
+	route->gateway.len = netlink_find(d, RTA_GATEWAY).len == 4 ? 4 : 0;
+	netlink_get(d, RTA_GATEWAY, route->gateway.b, route->gateway.len);
 	route->is_local = m.rtm_type == RTN_LOCAL;
 	route->is_on_link = route->is_local ||
 			    (route->table == RT_TABLE_MAIN &&

@@ -84,6 +84,7 @@ enum hosts_entries hosts_each_entry(const char *interface, hosts_visit *visit);
 struct kernel_route {
 	char interface[IFNAMSIZ]; /* empty if the packets are discarded */
 	uint32_t table;
+	struct ipaddr gateway; /* only IPv4; len 0: none */
 	bool is_local; /* The address is this host's. */
 	bool is_on_link; /* It is in a network of this host. */
 };

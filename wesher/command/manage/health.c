@@ -199,6 +199,7 @@ static unsigned
 print_problems(const struct query *q, const json_t *status)
 {
 	const json_t *problems = json_object_get(status, "problems");
+	const struct problem_kind *lost = &problem_kinds[PROBLEM_MEMBERS_LOST];
 	const json_t *p;
 	bool knows_cause = false;
 	size_t i;
@@ -206,15 +207,12 @@ print_problems(const struct query *q, const json_t *status)
 	(void)q;
 	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
 		show_problem(stderr, "", p);
-		knows_cause |= join_problem_kind(p) != NULL;
+		knows_cause |= join_problem_kind(p) != NULL ||
+			       reply_is(p, "code", lost->name);
 	}
 	if (!knows_cause && count_others_alive(status) <= 0)
-		fputs("none of the known members answers\n"
-		      "  Check that one of them is up, and this host's "
-		      "network.\n"
-		      "  If this host has a new address, run `wesher join "
-		      "ADDRESS` on a member.\n",
-		    stderr);
+		fprintf(stderr, "none of the known members answers\n  %s\n",
+		    lost->remedy);
 	return 0;
 }
 

@@ -125,3 +125,36 @@ is_locked_out(const json_t *doc)
 	}
 	return false;
 }
+
+static bool
+has_dead_tunnel(const json_t *doc, const json_t *member)
+{
+	const json_t *problem;
+	size_t i;
+
+	json_array_foreach(json_object_get(doc, "problems"), i, problem)
+	{
+		/* A firewall in the tunnel may let some traffic pass. */
+		if (reply_is(problem, "subject", reply_raw(member, "name")) &&
+		    code_of(problem) != PROBLEM_HOST_FIREWALL &&
+		    problem_breaks_tunnel(code_of(problem)))
+			return true;
+	}
+	return false;
+}
+
+bool
+has_only_dead_tunnels(const json_t *doc)
+{
+	const json_t *member;
+	size_t i, dead = 0;
+
+	json_array_foreach(json_object_get(doc, "members"), i, member)
+	{
+		if (has_dead_tunnel(doc, member))
+			dead++;
+		else if (reply_is(member, "state", "alive"))
+			return false;
+	}
+	return dead > 0;
+}

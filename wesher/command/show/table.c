@@ -128,7 +128,9 @@ static int
 measure_columns(const json_t *doc, const json_t *members, size_t w[NCOLUMNS])
 {
 	struct row r;
-	int ret = is_locked_out(doc) ? STATUS_PARTIAL : STATUS_WHOLE;
+	int ret = is_locked_out(doc) || has_only_dead_tunnels(doc)
+		      ? STATUS_PARTIAL
+		      : STATUS_WHOLE;
 	size_t i, col, n;
 
 	for (col = 0; col < NCOLUMNS; col++)

@@ -51,6 +51,7 @@ static const struct {
     {PROBLEM_MTU, ABOUT_ASKER},
     {PROBLEM_PSK_MISMATCH, ABOUT_ASKER},
     {PROBLEM_ROUTE_CONFLICT, ABOUT_ASKER},
+    {PROBLEM_NOT_ADMITTED, ABOUT_SELF},
 };
 #define SHARED_PROBLEMS (sizeof(shared_problems) / sizeof(shared_problems[0]))
 

@@ -120,6 +120,8 @@ struct evidence {
 	/* The member's probes: those that it sent, and those that came. */
 	unsigned backs_sent, small_backs, full_backs;
 	unsigned outside_acks;
+	/* The pings that measure loss, and the rounds since the first of them. */
+	unsigned counted_pings, counted_acks, counted_rounds;
 	bool expects_outside_acks; /* Gossip does not depend on the tunnel. */
 	/* The rounds in which the member answered a question or an outside ping. */
 	unsigned rounds_heard;
@@ -127,6 +129,7 @@ struct evidence {
 	int64_t heard_at;
 	enum refusal refusal;
 	bool lacks_admission; /* That is true of this host. */
+	bool is_unadmitted_there; /* The member says so of itself. */
 	bool
 	    is_unknown_there; /* The member does not list or trust this host. */
 	/* How many bytes WireGuard has received meanwhile, here and there. */
@@ -153,14 +156,13 @@ const struct member *tunnel_probe_member(const struct tunnel_probe *t);
 void tunnel_probe_round(struct tunnel_probe *t);
 void tunnel_probe_ack(
     struct tunnel_probe *t, const struct ipport *from, uint32_t seqno);
+/* Returns the percentage of lost pings, or 0 if it was not measured. */
+unsigned tunnel_probe_loss(const struct tunnel_probe *t);
 /* Send a small probe and one of full size to a member that has asked for them. */
 enum probe_result
 probe_send_back(struct self *self, const struct member *asker, uint32_t token);
 
 /* verdict.c */
-
-/* Returns PROBLEM_CODES unless this host refuses the member a tunnel. */
-enum problem_code refusal_code(enum peer_why why);
 
 enum tunnel_health { TUNNEL_OK, TUNNEL_SILENT, TUNNEL_ABSENT, TUNNEL_OLDER };
 

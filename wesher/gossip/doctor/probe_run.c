@@ -252,7 +252,7 @@ member_json(const struct tunnel_probe *t, const struct member *mb,
 
 	peers_view(self->peers, mb, &view);
 	/* clang-format off */
-	return json_pack("{s:o, s:s, s:b, s:o, s:o, s:s?, s:s, s:i, s:s?, s:o, s:o, s:b}",
+	return json_pack("{s:o, s:s, s:b, s:o, s:o, s:s?, s:s, s:i, s:s?, s:o, s:o, s:b, s:b, s:i}",
 	    "name", json_text(mb->name),
 	    "tunnel", healths[v->health],
 	    "outside", v->health != TUNNEL_ABSENT && t->evidence.rounds_heard > 0,
@@ -266,7 +266,9 @@ member_json(const struct tunnel_probe *t, const struct member *mb,
 	    "cause", json_text_or_null(v->cause[0] != '\0' ? v->cause : NULL),
 	    "firewall", json_text_or_null(!v->ping_decides ? NULL
 		: v->blames_self ? self->name : mb->name),
-	    "gossip_blocked", v->is_gossip_blocked);
+	    "gossip_blocked", v->is_gossip_blocked,
+	    "behind_nat", mb->tunnel_only,
+	    "loss", tunnel_probe_loss(t));
 	/* clang-format on */
 }
 

@@ -9,11 +9,15 @@
 #include "wesher/gossip/doctor/doctor.h"
 
 /* It fits into every MTU, and stands out against handshakes in the counters. */
-#define SMALL_BACK_SIZE 512
-#define PROBE_TEXT_MAX	(2 * NAME_MAX_LEN + 64)
+#define SMALL_BACK_SIZE	  512
+#define PROBE_TEXT_MAX	  (2 * NAME_MAX_LEN + 64)
+#define COUNTED_PINGS	  20
+#define COUNTED_PER_ROUND 4
+/* The last acks get a second and a half. */
+#define COUNTED_ROUNDS 20
 
 /* These stand in the place of a size in a sequence number. */
-enum { SEQ_SMALL_BACK, SEQ_FULL_BACK, SEQ_OUTSIDE };
+enum { SEQ_SMALL_BACK, SEQ_FULL_BACK, SEQ_OUTSIDE, SEQ_COUNTED };
 
 const struct member *
 tunnel_probe_member(const struct tunnel_probe *t)
@@ -96,6 +100,42 @@ ping_inside(struct tunnel_probe *t, const struct member *mb)
 		    self, mb, MSG_PING, t->token + sizes[i], sizes[i]);
 }
 
+/* Only a command measures loss, and only in a tunnel that works. */
+static bool
+measures_loss(const struct tunnel_probe *t)
+{
+	const struct evidence *e = &t->evidence;
+
+	return !t->is_automatic && e->search.largest != 0 &&
+	       e->counted_acks < COUNTED_PINGS &&
+	       e->counted_rounds < COUNTED_ROUNDS;
+}
+
+static void
+ping_counted(struct tunnel_probe *t, const struct member *mb)
+{
+	struct evidence *e = &t->evidence;
+	unsigned i;
+
+	e->counted_rounds++;
+	for (i = 0; i < COUNTED_PER_ROUND && e->counted_pings < COUNTED_PINGS;
+	     i++)
+		e->counted_pings += send_probe(t->questions->self, mb, MSG_PING,
+					t->token + SEQ_COUNTED,
+					SMALL_BACK_SIZE) == PROBE_SENT;
+}
+
+unsigned
+tunnel_probe_loss(const struct tunnel_probe *t)
+{
+	const struct evidence *e = &t->evidence;
+
+	if (e->counted_rounds < COUNTED_ROUNDS ||
+	    e->counted_acks >= e->counted_pings)
+		return 0;
+	return 100 - 100 * e->counted_acks / e->counted_pings;
+}
+
 static void
 ping_outside(const struct tunnel_probe *t, const struct member *mb)
 {
@@ -144,6 +184,8 @@ on_answer(void *arg, const struct question_result *r)
 	t->has_outside_answer |= r->way != ASK_IN_TUNNEL;
 	e->is_unknown_there = !r->answer.has_details;
 	e->refusal = r->answer.refusal;
+	e->is_unadmitted_there = answer_has_problem(
+	    &r->answer, PROBLEM_NOT_ADMITTED);
 	if (r->answer.has_counters)
 		count_bytes(&e->far_rx, r->answer.rx);
 	if (r->answer.has_details && r->tag != 0) {
@@ -198,7 +240,7 @@ tunnel_probe_round(struct tunnel_probe *t)
 
 	if (t->is_done || mb == NULL || mb->state == MEMBER_LEFT ||
 	    (mb->state == MEMBER_DEAD && !peers_tunnel(mb).is_set) ||
-	    evidence_is_complete(e) ||
+	    (evidence_is_complete(e) && !measures_loss(t)) ||
 	    (e->is_older && e->rounds_heard > 0 &&
 		peers_session_is_valid(self->peers, mb))) {
 		t->is_done = true;
@@ -223,6 +265,8 @@ tunnel_probe_round(struct tunnel_probe *t)
 		ping_inside(t, mb);
 	else if (may_send && t->rounds == 0)
 		self->ops.trigger(&tunnel.addr);
+	if (e->is_probed && measures_loss(t))
+		ping_counted(t, mb);
 	if (t->rounds % 2 == 0) {
 		ping_outside(t, mb);
 		ask_member(t, mb);
@@ -241,6 +285,8 @@ tunnel_probe_ack(
 	if (size == SEQ_OUTSIDE) {
 		e->outside_acks++;
 		note_heard(t, true);
+	} else if (size == SEQ_COUNTED) {
+		e->counted_acks++;
 	} else if (size < SEQ_OUTSIDE) {
 		if (peers_with_addr(self->peers, &from->ip) !=
 		    tunnel_probe_member(t))

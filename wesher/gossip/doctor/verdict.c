@@ -17,18 +17,6 @@
 /* The first search for a path may take this long. */
 #define FIRST_SEARCH_TIMEOUT (10 * US_PER_S)
 
-static const enum problem_code outage_codes[PEERS_CAUSES] = {
-    [PEERS_CAUSE_NONE] = PROBLEM_UNKNOWN,
-    [PEERS_CAUSE_NO_RELAY] = PROBLEM_NO_RELAY,
-    [PEERS_CAUSE_NO_FAMILY] = PROBLEM_NO_FAMILY,
-    [PEERS_CAUSE_RELAY_REFUSED] = PROBLEM_RELAY_REFUSED,
-    [PEERS_CAUSE_RELAY_SILENT] = PROBLEM_RELAY_SILENT,
-    [PEERS_CAUSE_NO_UDP] = PROBLEM_NO_UDP,
-    [PEERS_CAUSE_NO_HELPER] = PROBLEM_NO_HELPER,
-    [PEERS_CAUSE_OLDER_MEMBER] = PROBLEM_OLDER_RELEASE,
-    [PEERS_CAUSE_FILTERED] = PROBLEM_FILTERED,
-};
-
 static struct tunnel_verdict
 fault(enum problem_code code, const char *cause)
 {
@@ -51,7 +39,9 @@ own_fault(enum problem_code code, const char *cause)
 static struct tunnel_verdict
 outage(enum peers_cause cause)
 {
-	return fault(outage_codes[cause], peers_advice(cause)->why);
+	const struct peers_advice a = peers_advice(cause);
+
+	return fault(problem_code_named(a.cause), a.why);
 }
 
 static bool
@@ -92,27 +82,6 @@ judge_size(const struct evidence *e)
 	v.is_gossip_blocked = e->expects_outside_acks && e->outside_acks == 0 &&
 			      e->rounds_heard >= ROUNDS_NEEDED;
 	return v;
-}
-
-enum problem_code
-refusal_code(enum peer_why why)
-{
-	switch (why) {
-	case PEER_OK:
-	case PEER_PENDING:
-	case PEER_GONE:
-	case PEER_NO_META:
-		return PROBLEM_CODES;
-	case PEER_OUTSIDE_OVERLAY:
-	case PEER_NOT_DERIVED:
-		return PROBLEM_OVERLAY_MISMATCH;
-	case PEER_NO_FAMILY:
-		return PROBLEM_NO_FAMILY;
-	case PEER_NO_NAT_SUPPORT:
-		return PROBLEM_OLDER_RELEASE;
-	default:
-		return PROBLEM_MEMBER_REFUSED;
-	}
 }
 
 static struct tunnel_verdict
@@ -217,6 +186,11 @@ judge_loss(const struct self *self, const struct member *mb,
 	    e->far_rx.increase >= PROBE_BYTES_MIN &&
 	    (e->small_backs > 0 || e->outside_acks > 0))
 		return firewall_fault(self, mb, FAR_INPUT);
+	if (e->rx.increase >= PROBE_BYTES_MIN &&
+	    e->far_rx.increase >= PROBE_BYTES_MIN)
+		return fault(PROBLEM_UNKNOWN,
+		    "WireGuard receives packets at both ends, "
+		    "but the probes do not arrive");
 	return outage(cause_in_network(self, mb, view, e));
 }
 
@@ -255,6 +229,9 @@ tunnel_verdict_of(
 	    ((view.meta.caps & META_REQUIRES) && e->lacks_admission))
 		return own_fault(PROBLEM_NOT_ADMITTED,
 		    "the member does not accept this host");
+	if (e->is_unadmitted_there)
+		return fault(PROBLEM_MEMBER_REFUSED,
+		    "it says that it needs a new admission");
 	if (e->refusal == REFUSES_PSK)
 		return fault(PROBLEM_PSK_MISMATCH,
 		    "it requires a preshared key that this host does not have");

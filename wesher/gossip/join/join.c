@@ -299,6 +299,9 @@ report_seed(void *list, const char *host, uint16_t port, bool is_resolved,
 {
 	if (!is_resolved)
 		problem_report(list, PROBLEM_JOIN_UNRESOLVED, host, "%s", why);
+	else if (why == NULL)
+		problem_report(list, PROBLEM_JOIN_NO_ANSWER, host,
+		    "it has not answered on port %u yet", port);
 	else if (strcmp(why, NET_WHY_CLOSED) == 0)
 		problem_report(list, PROBLEM_WRONG_KEY, host,
 		    "it has a different cluster key, or is in a different "

@@ -158,7 +158,7 @@ unsigned seeds_pending(const struct seeds *s);
 /* This host's network has changed: try all pending targets at once. */
 void seeds_hurry(struct seeds *s, int64_t now);
 
-/* Call fn for each host of --join that fails, with the reason. */
+/* Call fn for each host of --join that fails, with the reason; NULL while a slow try lasts. */
 void seeds_each_failure(const struct seeds *s, int64_t now,
     void (*fn)(void *arg, const char *host, uint16_t port, bool is_resolved,
 	const char *why),

@@ -572,8 +572,13 @@ seeds_each_failure(const struct seeds *s, int64_t now,
 {
 	const struct target *t;
 
-	for (t = s->targets; t != targets_end(s); t++)
-		if (!t->saved && t->state != TARGET_DONE && t->why[0] != '\0' &&
-		    now - t->since >= WARN_DELAY)
+	for (t = s->targets; t != targets_end(s); t++) {
+		if (t->saved || t->state == TARGET_DONE ||
+		    now - t->since < WARN_DELAY)
+			continue;
+		if (t->why[0] != '\0')
 			fn(arg, t->host, t->port, t->naddrs > 0, t->why);
+		else if (t->state == TARGET_TRYING && !t->reached)
+			fn(arg, t->host, t->port, true, NULL);
+	}
 }

@@ -5,6 +5,9 @@
 #include "wesher/subprocesses/dns/dns.h"
 #include "wesher/gossip/mesh/mesh_int.h"
 
+/* The first reading of the counters may show packets from before the silence. */
+#define COUNTERS_LAG (2 * US_PER_S)
+
 /* The exit node in use, or NULL. */
 static const struct router *
 exit_node(struct mesh *m)
@@ -101,6 +104,17 @@ report_silent_domains(struct mesh *m, unsigned faults)
 			    ipaddr_str(&d->v[i].server, addr));
 }
 
+/* Only a tunnel that still receives packets shows that a firewall drops the queries. */
+static bool
+carries_packets(struct mesh *m, const struct router *r)
+{
+	if (m->dns_silent_since == 0)
+		m->dns_silent_since = m->self.now;
+	peers_read_counters(m->self.peers, m->self.now);
+	return peers_tunnel(r->member).received_at >
+	       m->dns_silent_since + COUNTERS_LAG;
+}
+
 void
 dns_view_report_problems(struct mesh *m)
 {
@@ -111,6 +125,8 @@ dns_view_report_problems(struct mesh *m)
 	if (faults & DNS_NOT_RUNNING)
 		problem_report(&m->problems, PROBLEM_DNS_STOPPED, m->self.name,
 		    "its DNS forwarder is not running");
+	if (!(faults & DNS_SERVICE_SILENT))
+		m->dns_silent_since = 0;
 	report_silent_domains(m, faults);
 	if (faults & DNS_NEIGHBOUR_REFUSED)
 		problem_note(&m->problems, NOTE_NEIGHBOUR_REFUSED, m->self.name,
@@ -125,7 +141,8 @@ dns_view_report_problems(struct mesh *m)
 			    r->member->name,
 			    "this exit node has no DNS forwarder, so only "
 			    "public nameservers answer");
-		else if (r != NULL && (faults & DNS_SERVICE_SILENT))
+		else if (r != NULL && (faults & DNS_SERVICE_SILENT) &&
+			 carries_packets(m, r))
 			report_blocked(
 			    m, r->member->name, "it answers no DNS queries");
 	} else if (faults & DNS_LOOP)

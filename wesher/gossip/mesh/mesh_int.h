@@ -111,6 +111,7 @@ struct mesh {
 	enum join_progress progress; /* as of the last review of problems */
 	json_t *findings; /* of the last `wesher doctor`, or NULL */
 	int64_t findings_expire;
+	int64_t dns_silent_since; /* of the exit node; 0 while it answers */
 	struct member_view views[MEMBER_VIEWS_MAX];
 	/* Failed requests to wesher-policy by errno. Slot 0 counts all other
 	 * values. */

@@ -11,6 +11,7 @@
 
 /* A new member whose address is taken moves to a free one by itself. */
 #define REFUSAL_GRACE_PERIOD (5 * US_PER_S)
+#define JOIN_GRACE_PERIOD    (3 * US_PER_S)
 /* WireGuard's REJECT_AFTER_TIME, in seconds: an older session carries no packets. */
 #define DEVICE_IDLE_AFTER 180
 #define WHY_ABSENT \
@@ -30,17 +31,15 @@ review_tunnel(
 	struct peers_outage o;
 	const bool is_out = peers_outage(m->self.peers, m->self.now, mb, &o);
 
-	if (is_out && code != PROBLEM_CODES)
-		problem_report(
-		    list, code, mb->name, "%s; %s", v->detail, o.advice.help);
+	if (code != PROBLEM_CODES &&
+	    (is_out || (code != PROBLEM_OVERLAY_MISMATCH &&
+			   m->self.now - mb->since >= REFUSAL_GRACE_PERIOD)))
+		problem_report(list, code, mb->name, "%s", v->detail);
 	else if (is_out)
 		problem_note(list, NOTE_NO_TUNNEL, mb->name,
-		    "no tunnel for %lld min with %s: %s; %s",
+		    "no tunnel for %lld min with %s: %s. %s",
 		    (long long)o.age / 60, mb->name, o.advice.why,
 		    o.advice.help);
-	else if (code != PROBLEM_CODES && code != PROBLEM_OVERLAY_MISMATCH &&
-		 m->self.now - mb->since >= REFUSAL_GRACE_PERIOD)
-		problem_report(list, code, mb->name, "%s", v->detail);
 	else if (code != PROBLEM_CODES)
 		problem_note(list, code, mb->name, "%s", v->detail);
 	else if (v->path == PEERS_PATH_RELAYED)
@@ -192,6 +191,53 @@ note_silent_hosts(struct mesh *m)
 			    "it is idle or off, or cannot reach its gateway");
 }
 
+/* A member behind NAT has its overlay address here, and cannot be tried. */
+static void
+add_tried(const struct mesh *m, struct name_list *tried, const char *name,
+    struct ipport at)
+{
+	char addr[IPPORT_STRLEN], text[NAME_MAX_LEN + sizeof(addr) + 8];
+
+	if (at.port == 0)
+		at.port = m->conf->cluster_port;
+	snprintf(text, sizeof(text), "%s at %s", name, ipport_str(&at, addr));
+	if (!ipnet_contains(&m->conf->overlay, &at.ip) &&
+	    strcmp(name, m->self.name) != 0)
+		name_list_add(tried, text);
+}
+
+/* Hosts behind NAT come and go, but a mesh needs a member that they can reach. */
+static void
+review_reachable_members(struct mesh *m)
+{
+	const struct member_table *t = swim_members(m->self.swim);
+	const bool is_alone = swim_online(m->self.swim) == 1;
+	struct name_list tried = {0};
+	const struct state_node *n;
+	char text[sizeof(tried.text) + 64] = "";
+	int64_t since;
+	size_t i;
+
+	for (i = 0; i < t->n; i++)
+		if (t->list[i]->state == MEMBER_DEAD)
+			add_tried(m, &tried, t->list[i]->name, t->list[i]->at);
+		else if (t->list[i]->state != MEMBER_LEFT &&
+			 !t->list[i]->tunnel_only && !is_alone)
+			return;
+	for (i = 0; (n = reconnect_next_absent(&m->join, &i, &since)) != NULL;)
+		add_tried(m, &tried, n->name, n->addr);
+	/* After a start, the saved members are not taken for failed at once. */
+	if (tried.n == 0 && t->n == 1 && !m->self.has_met_member)
+		for (i = 0; i < m->state.nnodes; i++)
+			if (!m->state.nodes[i].has_left)
+				add_tried(m, &tried, m->state.nodes[i].name,
+				    m->state.nodes[i].addr);
+	name_list_append(text, sizeof(text), "it has tried", &tried);
+	if (tried.n > 0 && m->self.now - m->self.started >= JOIN_GRACE_PERIOD)
+		problem_report(&m->problems, PROBLEM_MEMBERS_LOST, m->self.name,
+		    "no member with a reachable address answers%s", text);
+}
+
 static void
 review_shared_name(struct mesh *m, const struct member *mb)
 {
@@ -234,6 +280,8 @@ review_members(struct mesh *m)
 	if (alive > 1 && health > 0)
 		problem_note(&m->problems, NOTE_MISSED_ANSWERS, m->self.name,
 		    "this host misses answers (health %u)", health);
+	if (!m->self.is_dormant)
+		review_reachable_members(m);
 	review_name_case(m);
 	note_unused_routes(m);
 	note_silent_hosts(m);

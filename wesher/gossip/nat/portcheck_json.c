@@ -184,10 +184,8 @@ describe_path(const struct peer_view *v)
 }
 
 static void
-add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
-    const struct peer_view *v)
+add_tunnel(const struct nat *nat, json_t *ports, const struct peer_view *v)
 {
-	const enum peers_cause cause = peers_cause(nat->self->peers, mb);
 	unsigned port = v->endpoint.port;
 
 	/* A tunnel without a path may have no endpoint. */
@@ -202,13 +200,9 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
 		    (long long)tunnel_handshake_age(nat->self, v),
 		    describe_path(v), v->relay != NULL ? " by " : "",
 		    v->relay != NULL ? v->relay->name : "");
-	else if (cause == PEERS_CAUSE_NONE || cause == PEERS_CAUSE_FILTERED)
+	else /* The command adds the cause from the verdict of the probes. */
 		add_port(ports, "udp", port, "tunnel", "closed",
 		    "no handshake; `wesher doctor` looks for the cause");
-	else
-		add_port(ports, "udp", port, "tunnel", "closed",
-		    "no path: %s; %s", peers_advice(cause)->why,
-		    peers_advice(cause)->help);
 }
 
 /* Is the tunnel reported under this entry? If a member has two addresses, the
@@ -301,7 +295,7 @@ host_to_json(const struct nat *nat, const struct portcheck_host *h)
 		if (uses_tcp_fallback(nat, &v))
 			add_tcp_tunnel(nat, ports, h, mb, &v);
 		else
-			add_tunnel(nat, ports, mb, &v);
+			add_tunnel(nat, ports, &v);
 		if (tunnel_works(nat, &v))
 			overlay = ipaddr_str(&v.meta.overlay, buf);
 	}

@@ -10,65 +10,58 @@
 /* A shorter outage is no reason for a warning. */
 #define OUTAGE_WARN_AFTER (60 * US_PER_S)
 
-static const struct peers_advice causes[PEERS_CAUSES] = {
-    [PEERS_CAUSE_NONE] = {"unknown", "the cause is unknown",
-	"run `wesher check` with the member's name"},
-    [PEERS_CAUSE_NO_RELAY] = {"no_relay",
-	"the routers allow no direct path, and no member relays",
-	"start a reachable member with --relay, or forward the ports of one "
-	"host"},
-    [PEERS_CAUSE_NO_FAMILY] = {"no_family",
-	"one host has only IPv4, the other only IPv6, and no member relays",
-	"start a member that has both with --relay"},
-    [PEERS_CAUSE_RELAY_REFUSED] = {"relay_refused",
-	"there is no direct path, and the relays refuse the tunnel",
-	"give --relay more ports, or start another relay"},
-    [PEERS_CAUSE_RELAY_SILENT] = {"relay_silent",
-	"there is no direct path, and nothing passes the relays",
-	"open the UDP ports of --relay in the firewall of the relay"},
-    [PEERS_CAUSE_NO_UDP] = {"no_udp",
-	"this network seems to let no UDP out, and no relay answers",
-	"allow outgoing UDP, or start a reachable member with --relay to use "
-	"TCP"},
-    [PEERS_CAUSE_NO_HELPER] = {"no_helper",
+static const struct {
+	enum problem_code code;
+	const char *why;
+} causes[PEERS_CAUSES] = {
+    [PEERS_CAUSE_NONE] = {PROBLEM_UNKNOWN, "the cause is unknown"},
+    [PEERS_CAUSE_NO_RELAY] = {PROBLEM_NO_RELAY,
+	"the routers allow no direct path, and no member relays"},
+    [PEERS_CAUSE_NO_FAMILY] = {PROBLEM_NO_FAMILY,
+	"one host has only IPv4, the other only IPv6, and no member relays"},
+    [PEERS_CAUSE_RELAY_REFUSED] = {PROBLEM_RELAY_REFUSED,
+	"there is no direct path, and the relays refuse the tunnel"},
+    [PEERS_CAUSE_RELAY_SILENT] = {PROBLEM_RELAY_SILENT,
+	"there is no direct path, and nothing passes the relays"},
+    [PEERS_CAUSE_NO_UDP] = {PROBLEM_NO_UDP,
+	"this network seems to let no UDP out, and no relay answers"},
+    [PEERS_CAUSE_NO_HELPER] = {PROBLEM_NO_HELPER,
 	"no reachable member passes messages between the two hosts, or "
-	"one of them gets no UDP",
-	"start or upgrade a member that both hosts reach, best with --relay"},
-    [PEERS_CAUSE_OLDER_MEMBER] = {"older_release",
-	"the member runs 0.1.0 or earlier, which has found no path",
-	"upgrade it, or start a reachable member with --relay"},
-    [PEERS_CAUSE_FILTERED] = {"filtered",
-	"gossip passes, but WireGuard gets no answer",
-	"open the WireGuard port (UDP) of both hosts; `wesher check` names it"},
+	"one of them gets no UDP"},
+    [PEERS_CAUSE_OLDER_MEMBER] = {PROBLEM_OLDER_RELEASE,
+	"the member runs 0.1.0 or earlier, which has found no path"},
+    [PEERS_CAUSE_FILTERED] = {PROBLEM_FILTERED,
+	"gossip passes, but WireGuard gets no answer"},
 };
 
-/* The advice for a member that was refused a WireGuard peer. */
-static const char *
-refusal_help(enum peer_why why)
+enum problem_code
+refusal_code(enum peer_why why)
 {
 	switch (why) {
+	case PEER_OK:
+	case PEER_PENDING:
+	case PEER_GONE:
+	case PEER_NO_META:
+		return PROBLEM_CODES;
 	case PEER_OUTSIDE_OVERLAY:
 	case PEER_NOT_DERIVED:
-		return "give all members the same --overlay-net";
-	case PEER_STATIC:
-		return "start this host with --allow-static";
-	case PEER_SELF_ADDR:
-	case PEER_ADDR_TAKEN:
-		return "change the name or the --overlay-addr of one of the "
-		       "two hosts";
+		return PROBLEM_OVERLAY_MISMATCH;
 	case PEER_NO_FAMILY:
-		return "give both hosts IPv4, or both IPv6";
+		return PROBLEM_NO_FAMILY;
 	case PEER_NO_NAT_SUPPORT:
-		return "upgrade the member, or open the ports of this host";
+		return PROBLEM_OLDER_RELEASE;
 	default:
-		return "see wesher-messages(7)";
+		return PROBLEM_MEMBER_REFUSED;
 	}
 }
 
-const struct peers_advice *
+struct peers_advice
 peers_advice(enum peers_cause cause)
 {
-	return &causes[cause];
+	const struct problem_kind *kind = &problem_kinds[causes[cause].code];
+
+	return (struct peers_advice){
+	    kind->name, causes[cause].why, kind->remedy};
 }
 
 /* Since when an online member has had no tunnel; NEVER if it has one. */
@@ -112,8 +105,8 @@ advice_for_silence(const struct peers *ps, const struct member *m)
 	    (meta.caps & META_REQUIRES))
 		return (struct peers_advice){"refused",
 		    "the member requires an admission, and this host has none",
-		    "get an invitation with `wesher invite`"};
-	return causes[peers_cause(ps, m)];
+		    problem_kinds[PROBLEM_NOT_ADMITTED].remedy};
+	return peers_advice(peers_cause(ps, m));
 }
 
 bool
@@ -121,6 +114,7 @@ peers_outage(const struct peers *ps, int64_t now, const struct member *m,
     struct peers_outage *o)
 {
 	const struct peer *p = m->udata;
+	enum problem_code code;
 
 	if (p == NULL || m->state != MEMBER_ALIVE ||
 	    down_since(p) > now - OUTAGE_WARN_AFTER)
@@ -131,8 +125,10 @@ peers_outage(const struct peers *ps, int64_t now, const struct member *m,
 		return true;
 	}
 	peer_why_str(ps, p, o->detail, sizeof(o->detail));
-	o->advice = (struct peers_advice){
-	    "refused", o->detail, refusal_help(p->why)};
+	code = refusal_code(p->why);
+	o->advice = (struct peers_advice){"refused", o->detail,
+	    problem_kinds[code != PROBLEM_CODES ? code : PROBLEM_MEMBER_REFUSED]
+		.remedy};
 	return true;
 }
 
@@ -145,7 +141,7 @@ tunnel_report_outage(struct peers *ps, struct peer *p)
 	    !peers_outage(ps, ps->now, p->m, &o))
 		return;
 	p->path->warned_at = ps->now;
-	log_warnx("no tunnel with %s for a minute: %s; %s"
+	log_warnx("no tunnel with %s for a minute: %s. %s"
 		  "\tevent=no-tunnel member=%s cause=%s",
 	    p->name, o.advice.why, o.advice.help, p->name, o.advice.cause);
 }

@@ -21,6 +21,7 @@
 #include "common/values/values.h"
 #include "wesher/gossip/proto/proto.h"
 #include "wesher/gossip/swim/swim.h"
+#include "wesher/shared/lib/lib.h"
 
 struct peers;
 
@@ -347,12 +348,15 @@ void peers_dialects(const struct peers *ps, struct peers_dialects *d);
 
 /* outage.c */
 
+/* Returns PROBLEM_CODES unless this host refuses the member a tunnel. */
+enum problem_code refusal_code(enum peer_why why);
+
 /* Why a tunnel is down: a keyword for scripts, an explanation, and a suggested
  * fix. */
 struct peers_advice {
 	const char *cause, *why, *help;
 };
-const struct peers_advice *peers_advice(enum peers_cause cause);
+struct peers_advice peers_advice(enum peers_cause cause);
 
 struct peers_outage {
 	int64_t age; /* seconds without a tunnel */

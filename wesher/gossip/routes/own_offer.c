@@ -65,6 +65,9 @@ own_offer_withdrawal(const struct routes *routes, size_t i)
 		return WITHDRAWN_NO_IPV6;
 	if (is_second_family ? !net->forwards_ipv6 : !net->forwards)
 		return WITHDRAWN_FORWARDING_OFF;
+	if (i < routes->conf->ranges.nadvertised &&
+	    (net->lacks_forwarding[i / 8] >> i % 8 & 1))
+		return WITHDRAWN_FORWARDING_OFF;
 	if (i < routes->conf->ranges.nadvertised
 		? (net->lacks_route[i / 8] >> i % 8 & 1) != 0
 		: net->lacks_default != 0)

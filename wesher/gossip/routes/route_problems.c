@@ -69,7 +69,8 @@ report_withdrawal(struct problems *list, const char *router,
 		problem_report(list, PROBLEM_FORWARDING_OFF, router,
 		    "its %s is 0, so its routes are withdrawn",
 		    net->ip.len == 16 ? "net.ipv6.conf.all.forwarding"
-				      : "net.ipv4.ip_forward");
+				      : "net.ipv4.ip_forward, or the "
+					"forwarding of that interface,");
 }
 
 uint64_t

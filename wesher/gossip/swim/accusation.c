@@ -43,6 +43,7 @@ find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	if (m == NULL || m->is_self)
 		return m;
 	if (a->incarnation < m->incarnation) {
+		swim_log_ignored(&a->node, "the accusation is outdated");
 		correct_accuser(s, m, a, v);
 		return NULL;
 	}
@@ -77,7 +78,7 @@ suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
 		s->now) == -1)
 		return;
 	m->incarnation = a->incarnation;
-	swim_set_state(s, m, MEMBER_SUSPECT);
+	swim_set_state(s, m, MEMBER_SUSPECT, "a probe has got no answer");
 	gossip_accuse(s, m, MSG_SUSPECT, a->incarnation, a->from);
 	behind_nat_warn_suspect(s, m);
 }
@@ -109,8 +110,10 @@ merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
 		refute_suspicion(s, a, v);
 		return;
 	}
-	if (!accuser_counts(s, a))
+	if (!accuser_counts(s, a)) {
+		swim_log_ignored(&a->node, "the accuser is no online member");
 		return;
+	}
 	if (m->suspicion != NULL && a->incarnation == m->incarnation) {
 		if (suspect_confirm(&s->suspects, m->suspicion,
 			member_hash(&s->t, a->from.p, a->from.len)))
@@ -165,7 +168,9 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	suspect_stop(&s->suspects, m);
 	m->incarnation = a->incarnation;
 	m->announce = ANNOUNCE_NO;
-	swim_set_state(s, m, leave ? MEMBER_LEFT : MEMBER_DEAD);
+	swim_set_state(s, m, leave ? MEMBER_LEFT : MEMBER_DEAD,
+	    leave ? "it has announced its leave"
+		  : "it has not refuted the suspicion");
 	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
 	unconfirmed_drop_outdated(s, m);
 	/*

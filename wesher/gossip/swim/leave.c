@@ -72,7 +72,7 @@ leave_begin(struct swim *s, bool returns)
 	s->mode = SWIM_LEAVING;
 	s->leave.returns = returns;
 	swim_stop_timers(s);
-	swim_set_state(s, s->self, MEMBER_LEFT);
+	swim_set_state(s, s->self, MEMBER_LEFT, "this host leaves");
 	s->leave.end = s->now +
 		       (returns ? MOVE_LEAVE_TIMEOUT : LEAVE_SEND_TIMEOUT);
 	leave_unicast(s);
@@ -174,7 +174,7 @@ leave_return(struct swim *s)
 	s->mode = SWIM_RUN;
 	s->leave.returns = false;
 	take_new_addr(s);
-	swim_set_state(s, s->self, MEMBER_ALIVE);
+	swim_set_state(s, s->self, MEMBER_ALIVE, "this host returns");
 	announce_return(s);
 	swim_emit(s, SWIM_EV_RETURNED, NULL, NULL, false);
 }

@@ -100,10 +100,13 @@ merge_alive_ok(struct swim *s, const struct msg_alive *a, struct ipport *addr)
 	if (!check_name((const char *)a->node.p, a->node.len) ||
 	    a->meta.len > MSG_META_MAX || merge_addr(s, a, addr) == -1) {
 		s->count.bad_entry++;
+		swim_log_ignored(
+		    &a->node, "its name, address or metadata is invalid");
 		return false;
 	}
 	if (!merge_vsn_ok(&a->vsn)) {
 		s->count.bad_vsn++;
+		swim_log_ignored(&a->node, "its protocol version does not fit");
 		return false;
 	}
 	return true;
@@ -119,6 +122,7 @@ merge_insert(struct swim *s, const struct msg_alive *a)
 
 	if (s->t.n >= s->max_members && !evict_one(s)) {
 		s->count.table_full++;
+		swim_log_ignored(&a->node, "the table of members is full");
 		return NULL;
 	}
 	m = member_add(&s->t, (const char *)a->node.p, a->node.len, a->meta.p,
@@ -260,7 +264,8 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 		m->confirmed_inc = a->incarnation;
 	if (direct && !v->stream)
 		m->direct_inc = a->incarnation;
-	swim_set_state(s, m, MEMBER_ALIVE);
+	swim_set_state(
+	    s, m, MEMBER_ALIVE, direct ? "it says so" : "a member reports it");
 	if (!v->quiet)
 		gossip_alive(s, m, old >= MEMBER_DEAD);
 	if ((changed || old >= MEMBER_DEAD) &&
@@ -358,8 +363,10 @@ alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
 {
 	const int order = s->ops->order(s->arg, m, &a->meta);
 
-	if (order < 0)
+	if (order < 0) {
+		swim_log_ignored(&a->node, "its address is outdated");
 		return;
+	}
 	if (order > 0 || m->state == MEMBER_LEFT ||
 	    has_moved_without_leave(s, m, a, v)) {
 		former_addr_moved(s, m, &m->at, m->incarnation);
@@ -406,6 +413,7 @@ check_alive_admitted(struct swim *s, const struct member *m,
 	    caller_admits(s, a, addr, v))
 		return true;
 	s->count.unadmitted++;
+	swim_log_ignored(&a->node, "it is not admitted");
 	return false;
 }
 
@@ -419,6 +427,9 @@ alive_new(struct swim *s, const struct msg_alive *a, const struct ipport *addr,
 	    s, &a->node, addr, &a->meta, is_vouched);
 	struct member *m;
 
+	if (verdict == SWIM_NAME_TAKEN)
+		swim_log_ignored(
+		    &a->node, "the name is taken in a different letter case");
 	if (verdict == SWIM_NAME_TAKEN || (m = merge_insert(s, a)) == NULL)
 		return;
 	m->yields_name = verdict == SWIM_NAME_YIELDS;
@@ -430,6 +441,7 @@ alive_admitted(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
 	if (!alive_believable(s, m, a, addr, v)) {
+		swim_log_ignored(&a->node, "its incarnation is implausible");
 		if (m != NULL && m->has_ext && a->incarnation < INCARNATION_MAX)
 			unconfirmed_ask_incarnation(s, m);
 		return;

@@ -43,6 +43,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/log.h"
 #include "wesher/gossip/swim/swim_int.h"
 
 #define NELEM(a) (sizeof(a) / sizeof((a)[0]))
@@ -156,12 +157,19 @@ swim_stop_timers(struct swim *s)
 }
 
 void
-swim_set_state(struct swim *s, struct member *m, enum member_state state)
+swim_set_state(
+    struct swim *s, struct member *m, enum member_state state, const char *why)
 {
+	static const char *const names[] = {[MEMBER_ALIVE] = "alive",
+	    [MEMBER_SUSPECT] = "suspect",
+	    [MEMBER_DEAD] = "failed",
+	    [MEMBER_LEFT] = "left"};
 	bool was = m->state < MEMBER_DEAD, is = state < MEMBER_DEAD;
 
 	if (m->state == state)
 		return;
+	log_debug("%s is %s at incarnation %u: %s", m->name, names[state],
+	    m->incarnation, why);
 	if (!m->is_self && was != is)
 		s->others_alive += is ? 1 : -1u;
 	if (m->state == MEMBER_DEAD)
@@ -175,10 +183,20 @@ swim_set_state(struct swim *s, struct member *m, enum member_state state)
 }
 
 void
+swim_log_ignored(const struct slice *name, const char *why)
+{
+	const bool is_valid = check_name((const char *)name->p, name->len);
+
+	log_debug("ignoring a report about %.*s: %s",
+	    is_valid ? (int)name->len : 1,
+	    is_valid ? (const char *)name->p : "?", why);
+}
+
+void
 swim_forget(struct swim *s, struct member *m)
 {
 	swim_emit(s, SWIM_EV_REAPED, m, NULL, false);
-	swim_set_state(s, m, MEMBER_DEAD);
+	swim_set_state(s, m, MEMBER_DEAD, "it is forgotten");
 	suspect_stop(&s->suspects, m);
 	bcast_drop(&s->queue, m);
 	if (s->probe.m == m)
@@ -372,7 +390,7 @@ swim_expel(struct swim *s, int64_t now, struct member *m)
 {
 	swim_set_now(s, now);
 	suspect_stop(&s->suspects, m);
-	swim_set_state(s, m, MEMBER_LEFT);
+	swim_set_state(s, m, MEMBER_LEFT, "it is expelled");
 	swim_forget(s, m);
 }
 

@@ -1126,7 +1126,10 @@ void swim_emit_conflict(struct swim *s, struct member *m,
 void swim_start_timers(struct swim *s);
 void swim_stop_timers(struct swim *s);
 /* The only place where a member's state changes. */
-void swim_set_state(struct swim *s, struct member *m, enum member_state state);
+void swim_set_state(
+    struct swim *s, struct member *m, enum member_state state, const char *why);
+/* Log why a report about that member, whose name may be invalid, is ignored. */
+void swim_log_ignored(const struct slice *name, const char *why);
 /* Free m and all that is known about it. */
 void swim_forget(struct swim *s, struct member *m);
 void swim_set_now(struct swim *s, int64_t now);

@@ -199,6 +199,7 @@ enum problem_code {
 	PROBLEM_CLOCK_SKEW,
 	PROBLEM_NOT_ADMITTED,
 	/* The codes above keep a host from joining, and those below do not. */
+	PROBLEM_MEMBERS_LOST,
 	PROBLEM_RENAMED,
 	PROBLEM_TICKET_NAME,
 	PROBLEM_NAME_SHARED,
@@ -263,6 +264,7 @@ enum problem_code {
 	NOTE_ROUTE_LOCAL,
 	NOTE_NEIGHBOUR_REFUSED,
 	NOTE_CONNECTIVITY_CHECK,
+	NOTE_PACKET_LOSS,
 	PROBLEM_KINDS
 };
 #define PROBLEM_LAST_OF_JOIN  PROBLEM_NOT_ADMITTED
@@ -281,6 +283,8 @@ extern const struct problem_kind problem_kinds[PROBLEM_KINDS];
 enum problem_code problem_code_named(const char *name);
 /* Does the problem mean that the mesh refuses this host? */
 bool problem_is_refusal(enum problem_code code);
+/* Does it mean that the tunnel to its subject fails? */
+bool problem_breaks_tunnel(enum problem_code code);
 /* Does a problem with the code `cause` explain an entry with the code `effect`? */
 bool problem_hides(
     enum problem_code cause, enum problem_code effect, bool is_same_subject);

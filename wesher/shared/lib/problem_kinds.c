@@ -33,6 +33,9 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_WRONG_NAME] = {.name = "wrong_name", .remedy =
 	"Give `wesher up` the right name with --hostname. A clone needs a ticket or an invitation.",
 	.is_permanent = true, .warns = true},
+    [PROBLEM_MEMBERS_LOST] = {.name = "members_lost", .remedy =
+	"Check that one of them is up, and this host's network. If this host has a new address, "
+	"run `wesher join ADDRESS` on a member."},
     [PROBLEM_RENAMED] = {.name = "renamed", .remedy =
 	"Keep the member's name with `wesher set --hostname NAME`.",
 	.warns = true},
@@ -48,7 +51,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_STATE_NOT_SAVED] = {.name = "state_not_saved", .remedy =
 	"Check that the disk of /var/lib/wesher is writable and has free space."},
     [PROBLEM_FORWARDING_OFF] = {.name = "forwarding_off", .remedy =
-	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1. "
+	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1, and "
+	"the forwarding of each interface. "
 	"For IPv6, first change accept_ra from 1 to 2."},
     [PROBLEM_FORWARD_FIREWALL] = {.name = "forward_firewall", .remedy =
 	"On that host, let packets from and to wesher's interface pass the chain FORWARD.",
@@ -192,6 +196,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [NOTE_NEIGHBOUR_REFUSED] = {.name = "neighbour_refused", .remedy =
 	"If this host is meant to route for its network, run `wesher set --share-exit-node always`.",
 	.warns = true},
+    [NOTE_PACKET_LOSS] = {.name = "packet_loss", .remedy =
+	"Look for a weak or overloaded link between the two hosts, for example with mtr."},
     [NOTE_CONNECTIVITY_CHECK] = {.name = "connectivity_check", .remedy =
 	"Set enabled=false under [connectivity] in NetworkManager.conf, and run `nmcli general reload`."},
 };
@@ -225,6 +231,9 @@ static const struct {
     [PROBLEM_JOIN_FAILED] =	{HOST_REFUSED | P(NO_NETWORK), 0},
     [PROBLEM_JOIN_REFUSED] =	{HOST_REFUSED, 0},
     [PROBLEM_WRONG_KEY] =	{HOST_REFUSED, 0},
+    /* These name the fault that has ended the gossip, or the service that is missed. */
+    [PROBLEM_MEMBERS_LOST] =	{CUT_OFF | TUNNEL_DOWN | P(FILTER_FAILED) | P(CONNTRACK_FULL) |
+				    P(UNKNOWN) | P(NO_ROUTER), 0},
     [PROBLEM_RENAMED] =		{HOST_REFUSED, 0},
     [PROBLEM_NOT_ADMITTED] =	{HOST_REFUSED & ~P(NOT_ADMITTED), 0},
     [PROBLEM_RULES_MISSING] =	{CUT_OFF, 0},
@@ -284,6 +293,13 @@ bool
 problem_is_refusal(enum problem_code code)
 {
 	return code < PROBLEM_CODES && (HOST_REFUSED >> code & 1) != 0;
+}
+
+bool
+problem_breaks_tunnel(enum problem_code code)
+{
+	return code < PROBLEM_CODES &&
+	       ((TUNNEL_DOWN | P(UNKNOWN)) >> code & 1) != 0;
 }
 
 bool

@@ -101,6 +101,13 @@ test_where_probes_are_lost(void **state)
 	assert_blames(&e, "host_firewall", "node2", "incoming");
 	e.rx.increase = 50000;
 	assert_blames(&e, "host_firewall", "self", "incoming");
+	/* Packets that arrive at both ends refute a closed port. */
+	e.backs_sent = e.outside_acks = 0;
+	assert_blames(&e, "unknown", "node2", "at both ends");
+	e = closed;
+	e.is_unadmitted_there = true;
+	assert_blames(&e, "member_refused", "node2", "admission");
+	e = closed;
 	/* Handshakes and keepalives are no probes. */
 	e.rx.increase = e.far_rx.increase = 500;
 	assert_blames(&e, "filtered", "node2", "");

@@ -100,7 +100,7 @@ test_refused(void **state)
 	pass(65);
 	assert_true(reply_is(outage(), "cause", "refused"));
 	assert_true(
-	    reply_is(outage(), "help", "start this host with --allow-static"));
+	    strstr(reply_raw(outage(), "why"), "--allow-static") != NULL);
 	assert_null(candidate("node2"));
 	assert_non_null(
 	    strstr(cause_in("problems", "member_refused"), "--allow-static"));
@@ -204,7 +204,7 @@ test_each_cause_has_advice(void **state)
 
 	(void)state;
 	for (c = 0; c < PEERS_CAUSES; c++)
-		assert_non_null(peers_advice(c)->help);
+		assert_non_null(peers_advice(c).help);
 }
 
 int
