@@ -102,7 +102,7 @@ done
 { cat "$spec/wesher.install" && echo post_upgrade; } >"$OUT/upgrade-arch"
 check "Arch: an upgrade creates the users before the restart" test \
     "$(PATH=$OUT/stubs:$PATH sh "$OUT/upgrade-arch" | cut -d ' ' -f 1,2 | paste -sd ,)" = \
-    "systemd-sysusers wesher.conf,systemctl try-restart"
+    "systemd-sysusers wesher.conf,systemctl daemon-reload,systemctl try-reload-or-restart"
 
 tarball=$OUT/o/wesher-$version.tar.gz
 sum=$(sha512sum <"$tarball" | cut -d ' ' -f 1)
@@ -151,7 +151,7 @@ check "before it the users are made" creates_users "$OUT/pre"
 check "and the group" grep -q "groupadd -r wesher\$" "$OUT/pre"
 script postuninstall >"$OUT/postun"
 check "an upgrade restarts the meshes that run, each" \
-    grep -q "try-restart .*wesher@" "$OUT/postun"
+    grep -q "try-reload-or-restart .*wesher@" "$OUT/postun"
 
 # The other packages link the objects that rpmbuild has compiled from the same tarball.
 tar -xzf "$tarball" -C "$OUT"

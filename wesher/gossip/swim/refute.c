@@ -44,13 +44,13 @@ refute_soon(struct swim *s, uint32_t inc, const struct ipport *to)
 {
 	struct refute *r = &s->refute;
 
+	if (r->at == NEVER || inc > r->inc)
+		r->inc = inc;
 	if (s->now >= r->last_at + REFUTE_GAP) {
-		refute(s, inc, to);
+		refute(s, r->inc, to);
 		return;
 	}
 	s->count.limited++;
-	if (r->at == NEVER || inc > r->inc)
-		r->inc = inc;
 	r->to = *to;
 	r->at = r->last_at + REFUTE_GAP;
 }

@@ -170,6 +170,18 @@ the_greatest_of_a_burst_is_answered(void **state)
 	assert_int_equal(swim_incarnation(r->s), 304);
 }
 
+/* A busy host may read a packet before it runs a timer that is due. */
+static void
+a_late_timer_loses_no_accusation(void **state)
+{
+	(void)state;
+	accuse(MSG_SUSPECT, "m1", 100);
+	accuse(MSG_DEAD, "me", 300);
+	r->now += SEC;
+	accuse(MSG_SUSPECT, "m1", 200);
+	assert_int_equal(swim_incarnation(r->s), 301);
+}
+
 /* The protocol versions are part of the announcement. */
 static void
 an_equal_alive_with_other_versions_is_refuted(void **state)
@@ -774,6 +786,7 @@ main(void)
 	    T(an_equal_alive_with_other_content_is_refuted),
 	    T(another_address_is_a_conflict),
 	    T(one_burst_a_second),
+	    T(a_late_timer_loses_no_accusation),
 	    T(the_greatest_of_a_burst_is_answered),
 	    T(an_equal_alive_with_other_versions_is_refuted),
 	    T(reports_above_the_ceiling_are_ignored),
