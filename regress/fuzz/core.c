@@ -384,7 +384,7 @@ event(void)
 	case 12:
 		if (core.nstreams > 0)
 			swim_stream_failed(core.s, core.now,
-			    core_stream_end(fz_u8(&in) % core.nstreams),
+			    core_stream_end(fz_u8(&in) % core.nstreams), 0,
 			    "connection refused");
 		return;
 	case 13:

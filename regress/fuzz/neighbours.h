@@ -303,7 +303,7 @@ core_time_out(void)
 			i++;
 		else
 			swim_stream_failed(core.s, core.now, core_stream_end(i),
-			    "no answer in time");
+			    0, "no answer in time");
 	}
 }
 

@@ -110,9 +110,9 @@ on_reply(uint32_t id, uint8_t type, const uint8_t *body, size_t len)
 }
 
 static void
-on_failed(uint32_t id, const char *why)
+on_failed(uint32_t id, int error, const char *why)
 {
-	swim_stream_failed(swim, clock_now(), id, why);
+	swim_stream_failed(swim, clock_now(), id, error, why);
 	rearm();
 }
 

@@ -580,7 +580,7 @@ host_take(struct node *n, struct parcel *p)
 		mesh_fallback_closed(m, now, p->id);
 		break;
 	case P_FAILED:
-		mesh_failed(m, now, p->id, "no answer");
+		mesh_failed(m, now, p->id, 0, "no answer");
 		break;
 	case P_ASK:
 		kernel_take(n);

@@ -390,7 +390,7 @@ take(struct cluster *c, struct node *n, struct parcel *p)
 		take_reply(c, n, p);
 		break;
 	case P_FAILED:
-		swim_stream_failed(n->s, c->now, p->id, "no answer");
+		swim_stream_failed(n->s, c->now, p->id, 0, "no answer");
 		break;
 	default:
 		break;

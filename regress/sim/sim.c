@@ -52,7 +52,7 @@ node_join_done(void *arg, const struct swim_join_result *res)
 	if (res->ok)
 		how = res->only_self ? JOIN_SELF : JOIN_REACHED;
 	if (n->join != NULL)
-		seeds_tried(n->join, n->c->now, res->id, how,
+		seeds_tried(n->join, n->c->now, res->id, how, 0,
 		    res->why != NULL ? res->why : "");
 }
 

@@ -635,7 +635,7 @@ run_for(int64_t us, bool answering)
 			answer(0);
 		if (w.refuse && w.refused != w.stream_id) {
 			w.refused = w.stream_id;
-			mesh_failed(w.mesh, w.now, w.refused, "refused");
+			mesh_failed(w.mesh, w.now, w.refused, 0, "refused");
 		}
 	}
 	w.now = end;

@@ -43,6 +43,7 @@ static struct {
 	uint8_t last[70000];
 	size_t lastlen;
 	uint32_t id;
+	int error;
 	char why[128];
 	bool noise; /* the member does not compress */
 	size_t replysize; /* length of the answer to a request; 0: no answer */
@@ -101,9 +102,10 @@ on_reply(uint32_t id, uint8_t type, const uint8_t *body, size_t len)
 }
 
 static inline void
-on_failed(uint32_t id, const char *why)
+on_failed(uint32_t id, int error, const char *why)
 {
 	w.failures++;
+	w.error = error;
 	w.id = id;
 	strlcpy(w.why, why, sizeof(w.why));
 }

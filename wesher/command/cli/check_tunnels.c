@@ -1,7 +1,6 @@
 /*
- * wesher check corrects its test of the ports by the result of the probes. That test knows
- * a tunnel only by its last handshake, which outlasts a fault by minutes, and it covers
- * only some members.
+ * The tunnels in `wesher check`: a view of the verdicts that `wesher doctor` lists as
+ * problems. The test of the ports only describes their paths, and covers only some members.
  */
 #include <stdio.h>
 #include <string.h>
@@ -29,25 +28,12 @@ check_tunnel_port(const json_t *check)
 	return find(json_object_get(check, "ports"), "at", "tunnel");
 }
 
-static bool
-has_problem(const json_t *member, enum problem_code code)
-{
-	return reply_is(member, "code", problem_kinds[code].name);
-}
-
-static bool
-tunnel_answers(const json_t *member)
-{
-	return reply_is(member, "tunnel", "ok") ||
-	       reply_number(member, "mtu") > 0;
-}
-
 /* An older member may just filter ping. A firewall inside the tunnel closes no port. */
 static bool
 tunnel_fails(const json_t *member)
 {
-	return !tunnel_answers(member) &&
-	       !has_problem(member, PROBLEM_HOST_FIREWALL) &&
+	return !probe_tunnel_works(member) &&
+	       finding_code(member) != PROBLEM_HOST_FIREWALL &&
 	       (!reply_is(member, "tunnel", "older") ||
 		   reply_has_text(member, "code"));
 }
@@ -55,8 +41,7 @@ tunnel_fails(const json_t *member)
 static bool
 is_online(const json_t *member)
 {
-	return tunnel_answers(member) || reply_is_true(member, "outside") ||
-	       reply_has_text(member, "code");
+	return probe_is_answered(member) || reply_has_text(member, "code");
 }
 
 /* Ping also passes a tunnel in which a firewall closes the gossip port. */
@@ -75,7 +60,7 @@ drop_one_way_sizes(json_t *members, long long mtu)
 
 	for (i = 0; (m = json_array_get(members, i)) != NULL; i++)
 		if (!reply_is(m, "tunnel", "ok") ||
-		    (has_problem(m, PROBLEM_MTU) &&
+		    (finding_code(m) == PROBLEM_MTU &&
 			reply_number(m, "mtu") >= mtu))
 			json_object_del(m, "mtu");
 }
@@ -110,18 +95,18 @@ describe_packets(const json_t *member, long long mtu)
 	const char *state = "unknown";
 	json_t *why = NULL;
 
-	if (largest == 0 && has_problem(member, PROBLEM_MTU)) {
+	if (largest == 0 && finding_code(member) == PROBLEM_MTU) {
 		state = "dropped";
 		why = json_string(reply_raw(member, "cause"));
 	} else if (reply_is(member, "ping", "lossy") ||
-		   (largest == 0 && tunnel_answers(member))) {
+		   (largest == 0 && probe_tunnel_works(member))) {
 		why = json_string("too many pings through the tunnel are lost");
 	} else if (largest > 0 && largest >= mtu) {
 		state = "pass";
 	} else if (largest > 0) {
 		state = "dropped";
 		why = mtu_advice(largest, reply_raw(member, "overlay"));
-	} else if (has_problem(member, PROBLEM_HOST_FIREWALL)) {
+	} else if (finding_code(member) == PROBLEM_HOST_FIREWALL) {
 		why = json_string("a firewall drops packets inside the tunnel; "
 				  "`wesher doctor` names the host");
 	} else if (reply_has_text(member, "ping")) {
@@ -133,33 +118,36 @@ describe_packets(const json_t *member, long long mtu)
 	    size_or_null(mtu), "largest", size_or_null(largest), "why", why);
 }
 
-/* Only the probes can show that a firewall is the cause. Without a cause, a port that has
- * failed already keeps its reason. */
+/* Only the verdict `filtered` has evidence that the port is closed. */
 static void
-mark_failed(json_t *port, const json_t *member)
+set_verdict(json_t *check, json_t *port, const json_t *member)
 {
-	const bool was_open = reply_is(port, "state", "open");
 	const enum problem_code code = finding_code(member);
-	json_t *why = NULL;
+	const char *cause = reply_raw(member, "cause");
+	json_t *why;
 
+	if (!tunnel_fails(member)) {
+		if (!reply_is(port, "state", "open") &&
+		    probe_tunnel_works(member))
+			json_object_update_new(
+			    port, json_pack("{ss sn}", "state", "open", "why"));
+		return;
+	}
 	if (code < PROBLEM_CODES)
-		why = json_sprintf("%s. %s", reply_raw(member, "cause"),
-		    problem_kinds[code].remedy);
-	if (why == NULL && was_open && reply_has_text(member, "cause"))
-		why = json_string(reply_raw(member, "cause"));
-	if (why == NULL && was_open)
-		why = json_string(is_online(member)
-				      ? "the member is online, but its tunnel "
-					"does not answer; run `wesher doctor`"
-				      : "no answer through the tunnel; the "
-					"member may be offline");
-	if (why != NULL)
-		json_object_set_new(port, "why", why);
-	if (was_open)
-		json_object_set_new(port, "state",
-		    json_string(has_problem(member, PROBLEM_FILTERED)
-				    ? "closed"
-				    : "unknown"));
+		why = json_sprintf("%s. %s", cause, problem_kinds[code].remedy);
+	else if (cause[0] != '\0')
+		why = json_string(cause);
+	else if (is_online(member))
+		why = json_string("the member is online, but its tunnel does "
+				  "not answer; run `wesher doctor`");
+	else
+		why = json_string(
+		    "no answer through the tunnel; the member may be offline");
+	json_object_update_new(port,
+	    json_pack("{ss so?}", "state",
+		code == PROBLEM_FILTERED ? "closed" : "unknown", "why", why));
+	json_object_update_new(
+	    check, json_pack("{sb sn}", "needed", true, "overlay"));
 }
 
 /* Add the members with a fault whose ports were not tested. */
@@ -172,7 +160,7 @@ add_faulty_members(json_t *checks, const json_t *members)
 	for (i = 0; (m = json_array_get(members, i)) != NULL; i++) {
 		if (find(checks, "host", reply_raw(m, "name")) != NULL ||
 		    !((is_online(m) && tunnel_fails(m)) ||
-			has_problem(m, PROBLEM_MTU) ||
+			finding_code(m) == PROBLEM_MTU ||
 			reply_is(m, "ping", "limited")))
 			continue;
 		json_array_append_new(checks,
@@ -215,7 +203,7 @@ excuse_offline_members(json_t *checks, const json_t *members)
 	size_t i;
 
 	for (i = 0; i < json_array_size(members); i++)
-		any_answers |= tunnel_answers(json_array_get(members, i));
+		any_answers |= probe_tunnel_works(json_array_get(members, i));
 	for (i = 0; any_answers && (check = json_array_get(checks, i)) != NULL;
 	     i++) {
 		name = reply_raw(check, "host");
@@ -267,11 +255,8 @@ check_tunnels(json_t *checks, const json_t *probes,
 	for (i = 0; (check = json_array_get(checks, i)) != NULL; i++) {
 		member = find(members, "name", reply_raw(check, "host"));
 		port = check_tunnel_port(check);
-		if (member != NULL && port != NULL && tunnel_fails(member)) {
-			mark_failed(port, member);
-			json_object_set_new(check, "needed", json_true());
-			json_object_set_new(check, "overlay", json_null());
-		}
+		if (member != NULL && port != NULL)
+			set_verdict(check, port, member);
 		json_object_set_new(check, "packets",
 		    reply_has_text(check, "overlay")
 			? describe_packets(member, mtu)

@@ -50,6 +50,7 @@ struct checkup {
 	uid_t uid; /* of the caller, since routes can depend on it */
 	json_t *status; /* from before the probes */
 	bool is_trace;
+	bool has_allow_list; /* see kernel_has_allow_list() */
 };
 
 /* cmd_monitor.c */
@@ -120,7 +121,6 @@ json_t *finding_new(enum problem_code code, const char *subject,
     const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* Replace the code's usual remedy. Returns the finding. */
 json_t *finding_with_remedy(json_t *finding, const char *remedy);
-enum problem_code finding_code(const json_t *finding);
 /* Take a finding or NULL. Add it unless the list explains it, and remove what it explains. */
 void finding_merge(json_t *list, json_t *finding);
 

@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "wesher/command/cli/cli_int.h"
+#include "wesher/command/launch/launch.h"
 #include "wesher/shared/formats/formats.h"
 #include "wesher/command/show/show.h"
 
@@ -124,19 +125,34 @@ answers_ping(const json_t *member)
 	       reply_number(member, "mtu") > 0;
 }
 
-/* A firewall that lets ping pass filters on purpose. Such a finding has no cause: it
- * turns the daemon's problem into a note. */
+/* A firewall filters on purpose if it lets ping pass. A host cannot ping itself from outside,
+ * so its own firewall shows the purpose by a rule for the interface. */
+static json_t *
+judge_firewall(const struct checkup *k, const json_t *m, json_t *notes)
+{
+	const bool needs_ping = reply_has_text(m, "firewall");
+	const char *host = reply_raw(
+	    needs_ping ? m : k->status, needs_ping ? "firewall" : "name");
+
+	if (needs_ping ? !answers_ping(m) : !k->has_allow_list)
+		return finding_new(
+		    PROBLEM_HOST_FIREWALL, host, "%s", reply_raw(m, "cause"));
+	finding_merge(
+	    notes, finding_new(PROBLEM_HOST_FIREWALL, host, FIREWALL_FILTERS));
+	/* Without a cause, it turns the daemon's problem into a note. */
+	return finding_new(PROBLEM_HOST_FIREWALL, host, "%s", "");
+}
+
 static void
-judge_firewalls(const json_t *probes, json_t *found, json_t *notes)
+judge_firewalls(
+    const struct checkup *k, const json_t *probes, json_t *found, json_t *notes)
 {
 	const json_t *members = json_object_get(probes, "members"), *m;
 	size_t i;
 
 	for (i = 0; (m = json_array_get(members, i)) != NULL; i++)
-		if (answers_ping(m) && reply_has_text(m, "firewall"))
-			json_array_append_new(
-			    found, finding_new(PROBLEM_HOST_FIREWALL,
-				       reply_raw(m, "firewall"), "%s", ""));
+		if (finding_code(m) == PROBLEM_HOST_FIREWALL)
+			finding_merge(found, judge_firewall(k, m, notes));
 		else if (reply_is_true(m, "gossip_blocked") ||
 			 (answers_ping(m) && reply_is(m, "tunnel", "absent")))
 			json_array_append_new(
@@ -155,6 +171,7 @@ is_excused(const json_t *problem, const json_t *found)
 
 	for (i = 0; (f = json_array_get(found, i)) != NULL; i++)
 		if (finding_code(f) == PROBLEM_HOST_FIREWALL &&
+		    !reply_has_text(f, "cause") &&
 		    reply_is(f, "subject", reply_raw(problem, "subject")))
 			return finding_code(problem) == PROBLEM_HOST_FIREWALL;
 	return false;
@@ -202,17 +219,19 @@ collect(const struct run *r, const json_t *found, json_t *report)
 		    (p = json_array_get(
 			 json_object_get(status, "problems"), i)) != NULL;
 	     i++)
-		if (is_excused(p, found))
-			json_array_append(json_object_get(report, "notes"), p);
-		else if (!has_old_findings ||
-			 (finding_code(p) != PROBLEM_ROUTE_CONFLICT &&
-			     finding_code(p) != PROBLEM_NAME_LOOKUP))
+		if (!is_excused(p, found) &&
+		    (!has_old_findings ||
+			(finding_code(p) != PROBLEM_ROUTE_CONFLICT &&
+			    finding_code(p) != PROBLEM_NAME_LOOKUP)))
 			json_array_append(problems, p);
 	for (i = 0; (p = json_array_get(found, i)) != NULL; i++)
-		if (finding_code(p) != PROBLEM_HOST_FIREWALL)
+		if (reply_has_text(p, "cause"))
 			finding_merge(problems, json_incref(p));
-	json_array_extend(
-	    json_object_get(report, "notes"), json_object_get(status, "notes"));
+	for (i = 0;
+	     (p = json_array_get(json_object_get(status, "notes"), i)) != NULL;
+	     i++)
+		if (!is_excused(p, found))
+			json_array_append(json_object_get(report, "notes"), p);
 	json_array_extend(
 	    json_object_get(report, "drops"), json_object_get(status, "drops"));
 	json_decref(status);
@@ -269,7 +288,8 @@ examine(struct run *r, json_t *report)
 	found = r->checkup.is_trace ? json_array() : test_host(r);
 	probes = task_finish(prober, r->started + PROBE_DEADLINE);
 	judge_pings(probes, found, json_object_get(report, "notes"));
-	judge_firewalls(probes, found, json_object_get(report, "notes"));
+	judge_firewalls(
+	    &r->checkup, probes, found, json_object_get(report, "notes"));
 	json_array_append_new(json_object_get(report, "notes"),
 	    host_test_connectivity_check(&r->checkup));
 	if (!r->checkup.is_trace && reply_number(probes, "skipped") > 0)
@@ -312,6 +332,7 @@ examine_daemon(const struct conf *c, const struct options *o, json_t *report)
 		if ((r.fd[i] = daemon_connect_as_root(c, o)) == -1)
 			return -1;
 	icmp_echo_open(&r.echo, r.checkup.interface);
+	r.checkup.has_allow_list = kernel_has_allow_list(r.checkup.interface);
 	if ((geteuid() == 0 && become_user(c->user) == -1) ||
 	    (r.checkup.status = ask_status(
 		 &r, FIRST_STATUS, FIRST_STATUS_DEADLINE)) == NULL)

@@ -120,7 +120,7 @@ print_warnings(const struct conf *c, const struct proxy *p)
 	struct change ch = {.conf = *c};
 
 	strlcpy(ch.daemon.interface, p->interface, sizeof(ch.daemon.interface));
-	health_print_ticket_names(&ch);
+	health_print_problems(&ch, VIEW_TICKET_NAMES);
 }
 
 static int

@@ -41,7 +41,7 @@ check_and_apply(struct change *ch, const struct settings *edits)
 					 &ch->options.sources, O_NO_ETC_HOSTS))
 		log_warnx("the present entries stay in /etc/hosts until "
 			  "`wesher down`");
-	health_print_warnings(ch);
+	health_print_problems(ch, VIEW_WARNINGS);
 	/* A host that has joined before need not wait for members that are offline. */
 	if (saved_state_inspect(&ch->conf, ch, sizeof(*ch)) & SAVED_HAS_MEMBERS)
 		return CHANGE_DONE;

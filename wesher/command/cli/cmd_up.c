@@ -242,7 +242,7 @@ bring_up(struct change *ch, const struct options *o)
 			  "at boot, have your init system run `wesher`");
 	if ((result = health_await_join(ch)) != CHANGE_DONE)
 		return (int)result;
-	health_print_warnings(ch);
+	health_print_problems(ch, VIEW_WARNINGS);
 	health_print_summary(ch);
 	if (!o->new_mesh && ch->has_next && (health_get(ch) & HEALTH_ALONE))
 		puts("it waits for others to join it; to join a member, add "

@@ -124,6 +124,23 @@ test_member_route(const struct checkup *k, const json_t *member)
 	return host_route_conflict(reply_raw(member, "name"), &r);
 }
 
+static json_t *
+test_own_address(const struct checkup *k)
+{
+	const char *text = reply_raw(k->status, "overlay_addr");
+	struct ipaddr addr;
+
+	if (ipaddr_parse(text, &addr) == -1 ||
+	    kernel_route_to(&addr, k->uid).is_local)
+		return NULL;
+	return finding_with_remedy(
+	    finding_new(PROBLEM_ROUTE_CONFLICT, reply_raw(k->status, "name"),
+		"its address %s is missing on %s, or a routing rule hides it",
+		text, k->interface),
+	    "Keep the network manager away from that interface, and see `ip "
+	    "rule`.");
+}
+
 json_t *
 host_test_routes(const struct checkup *k)
 {
@@ -133,6 +150,8 @@ host_test_routes(const struct checkup *k)
 	size_t i;
 
 	/* Appending NULL does nothing. */
+	if (json_array_size(members) > 0)
+		json_array_append_new(found, test_own_address(k));
 	for (i = 0; i < MEMBERS_TESTED_MAX &&
 		    json_array_size(found) < PROBLEMS_PER_CODE_MAX;
 	     i++) {
@@ -175,30 +194,46 @@ test_first_hop(int sock, const char *self, const struct kernel_route *r)
 	    "Check the router, and the default route of this host.");
 }
 
-static bool
-answers(const json_t *probe)
+/* Only the daemon's user may send where the daemon says. WireGuard ignores an empty packet. */
+static json_t *
+test_sending(const struct checkup *k, const struct ipport *to)
 {
-	return reply_is(probe, "tunnel", "ok") ||
-	       reply_is_true(probe, "outside") ||
-	       reply_number(probe, "mtu") > 0;
+	struct sockaddr_storage ss;
+	const socklen_t len = ipport_to_sockaddr(to, &ss);
+	char text[IPPORT_STRLEN];
+	int fd, error = 0;
+
+	if (k->uid != 0 ||
+	    (fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
+		return NULL;
+	if (sendto(fd, "", 0, MSG_DONTWAIT, (struct sockaddr *)&ss, len) == -1)
+		error = errno;
+	close(fd);
+	if (error == 0)
+		return NULL;
+	return finding_with_remedy(
+	    finding_new(PROBLEM_NO_NETWORK, reply_raw(k->status, "name"),
+		"it cannot send UDP to %s: %s", ipport_str(to, text),
+		strerror(error)),
+	    "Check this host's routes, its firewall for outgoing packets, and "
+	    "other VPNs.");
 }
 
-/* Returns the route of WireGuard's packets to the member. *to has no length without one. */
+/* Returns the route of WireGuard's packets to the member. to->ip has no length without one. */
 static struct kernel_route
-route_to_member(const struct checkup *k, const json_t *probe, struct ipaddr *to)
+route_to_member(const struct checkup *k, const json_t *probe, struct ipport *to)
 {
 	const json_t *member = path_find_name(
 	    k->status, reply_raw(probe, "name"));
 	const char *at = reply_raw(member, "endpoint");
 	char host[CONF_JOINLEN];
-	uint16_t port;
 
 	if (at[0] == '\0' && !reply_is_true(probe, "behind_nat"))
 		at = reply_raw(probe, "addr");
-	if (host_port_parse(at, host, sizeof(host), &port) &&
-	    ipaddr_parse(host, to) == 0)
-		return kernel_route_to(to, geteuid());
-	to->len = 0;
+	if (host_port_parse(at, host, sizeof(host), &to->port) &&
+	    ipaddr_parse(host, &to->ip) == 0)
+		return kernel_route_to(&to->ip, geteuid());
+	to->ip.len = 0;
 	return (struct kernel_route){0};
 }
 
@@ -214,11 +249,11 @@ host_test_uplink(
 	char text[sizeof(silent.text) + 64] = "";
 	bool is_cut_off = true;
 	struct kernel_route r;
-	struct ipaddr to;
+	struct ipport to;
 	size_t i;
 
 	for (i = 0; (m = json_array_get(members, i)) != NULL; i++)
-		is_cut_off = is_cut_off && !answers(m);
+		is_cut_off = is_cut_off && !probe_is_answered(m);
 	for (i = 0; (m = json_array_get(members, i)) != NULL; i++) {
 		if (reply_is(m, "tunnel", "ok") ||
 		    reply_is(m, "tunnel", "older"))
@@ -231,10 +266,12 @@ host_test_uplink(
 				    reply_raw(m, "name"),
 				    "this host routes its endpoint %s into the "
 				    "tunnel",
-				    ipaddr_str(&to, text)),
+				    ipaddr_str(&to.ip, text)),
 				"Delete that route: see `ip route get`."));
 		else if (is_cut_off && r.interface[0] != '\0')
 			finding_merge(problems, test_first_hop(sock, self, &r));
+		if (is_cut_off && to.ip.len != 0)
+			finding_merge(problems, test_sending(k, &to));
 		if (!reply_is_true(m, "behind_nat"))
 			name_list_add(&silent, reply_raw(m, "addr"));
 	}

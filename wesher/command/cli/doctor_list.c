@@ -25,12 +25,6 @@ finding_with_remedy(json_t *finding, const char *remedy)
 	return finding;
 }
 
-enum problem_code
-finding_code(const json_t *finding)
-{
-	return problem_code_named(reply_raw(finding, "code"));
-}
-
 static bool
 explains(const json_t *a, const json_t *b)
 {

@@ -94,6 +94,9 @@ bool icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets,
 /* Have the daemon at the new connection fd probe one member, or all if member is NULL.
  * Returns its answer, which the caller frees, or NULL with a printable message in err. */
 json_t *probes_ask(int fd, const char *member, char *err, size_t errlen);
+/* These read one member's entry in that answer: has it answered in its tunnel, or at all? */
+bool probe_tunnel_works(const json_t *member);
+bool probe_is_answered(const json_t *member);
 /* Ping the wanted "members" of that answer for at most timeout ms. If this user may ping,
  * each gains "ping" (pass, limited, silent or lossy) and "mtu", the largest size answered. */
 void probes_ping(json_t *members, bool (*is_wanted)(const json_t *member),
@@ -118,6 +121,7 @@ const char *reply_raw(const json_t *obj, const char *key);
 long long reply_number(const json_t *obj, const char *key);
 /* Is the field a string that equals want? */
 bool reply_is(const json_t *obj, const char *key, const char *want);
+enum problem_code finding_code(const json_t *finding);
 bool reply_is_true(const json_t *obj, const char *key);
 bool reply_has_text(const json_t *obj, const char *key);
 bool reply_has_number(const json_t *obj, const char *key);

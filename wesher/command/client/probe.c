@@ -32,6 +32,19 @@ probes_ask(int fd, const char *member, char *err, size_t errlen)
 	return doc;
 }
 
+bool
+probe_tunnel_works(const json_t *member)
+{
+	return reply_is(member, "tunnel", "ok") ||
+	       reply_number(member, "mtu") > 0;
+}
+
+bool
+probe_is_answered(const json_t *member)
+{
+	return probe_tunnel_works(member) || reply_is_true(member, "outside");
+}
+
 void
 probes_ping(json_t *members, bool (*is_wanted)(const json_t *member),
     const struct icmp_echo *echo, int timeout)

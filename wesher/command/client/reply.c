@@ -92,6 +92,12 @@ reply_is(const json_t *obj, const char *key, const char *want)
 	return s != NULL && strcmp(s, want) == 0;
 }
 
+enum problem_code
+finding_code(const json_t *finding)
+{
+	return problem_code_named(reply_raw(finding, "code"));
+}
+
 const char *
 date_str(int64_t seconds, char text[DATE_TEXT])
 {

@@ -94,6 +94,9 @@ struct kernel_route kernel_route_to(const struct ipaddr *to, uint32_t uid);
 
 /* Has NetworkManager marked a default route as not reaching the internet? */
 bool kernel_has_penalized_uplink(void);
+/* Does a rule of the host's own firewall name the interface to let something in or out? This
+ * needs root. */
+bool kernel_has_allow_list(const char *interface);
 
 #define LEFTOVER_INTERFACE   0x01
 #define LEFTOVER_ROUTES	     0x02

@@ -29,6 +29,7 @@ struct query {
 	struct change *change;
 	unsigned (*read)(const struct query *q, const json_t *status);
 	const char *exit_nodes; /* a list with commas */
+	enum problem_view view;
 	bool explains; /* Log why an exit node is refused. */
 	struct icmp_echo echo;
 };
@@ -87,31 +88,25 @@ any_member_pings(const struct icmp_echo *echo, const json_t *status)
 	return icmp_echo_any(echo, targets, n, PING_TIMEOUT);
 }
 
-/* Returns the kind of a problem that keeps the host from joining, or else NULL. */
-static const struct problem_kind *
-join_problem_kind(const json_t *problem)
+static bool
+prevents_join(const json_t *problem)
 {
-	size_t code;
-
-	for (code = 0; code <= PROBLEM_LAST_OF_JOIN; code++)
-		if (reply_is(problem, "code", problem_kinds[code].name))
-			return &problem_kinds[code];
-	return NULL;
+	return finding_code(problem) <= PROBLEM_LAST_OF_JOIN;
 }
 
 static bool
 are_all_permanent(const json_t *problems)
 {
-	const struct problem_kind *kind;
-	size_t i, n = 0, permanent = 0;
+	const json_t *p;
+	size_t i, n = 0;
 
-	for (i = 0; i < json_array_size(problems); i++)
-		if ((kind = join_problem_kind(json_array_get(problems, i))) !=
-		    NULL) {
-			n++;
-			permanent += kind->is_permanent;
-		}
-	return n > 0 && permanent == n;
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
+		if (prevents_join(p) &&
+		    !problem_kinds[finding_code(p)].is_permanent)
+			return false;
+		n += prevents_join(p);
+	}
+	return n > 0;
 }
 
 static long long
@@ -152,8 +147,8 @@ has_name_conflict(const struct query *q, const json_t *status)
 
 	(void)q;
 	for (i = 0; i < json_array_size(problems); i++)
-		if (join_problem_kind(json_array_get(problems, i)) ==
-		    &problem_kinds[PROBLEM_NAME_CONFLICT])
+		if (finding_code(json_array_get(problems, i)) ==
+		    PROBLEM_NAME_CONFLICT)
 			return 1;
 	return 0;
 }
@@ -198,67 +193,27 @@ health_await(struct change *ch, unsigned wanted, int seconds)
 static unsigned
 print_problems(const struct query *q, const json_t *status)
 {
-	const json_t *problems = json_object_get(status, "problems");
-	const struct problem_kind *lost = &problem_kinds[PROBLEM_MEMBERS_LOST];
-	const json_t *p;
-	bool knows_cause = false;
-	size_t i;
-
-	(void)q;
-	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
-		show_problem(stderr, "", p);
-		knows_cause |= join_problem_kind(p) != NULL ||
-			       reply_is(p, "code", lost->name);
-	}
-	if (!knows_cause && count_others_alive(status) <= 0)
-		fprintf(stderr, "none of the known members answers\n  %s\n",
-		    lost->remedy);
-	return 0;
-}
-
-void
-health_print_problems(struct change *ch)
-{
-	(void)ask((struct query){.change = ch, .read = print_problems});
-}
-
-static unsigned
-print_warnings(const struct query *q, const json_t *status)
-{
-	const json_t *problems = json_object_get(status, "problems");
-	size_t i;
-
-	(void)q;
-	for (i = 0; i < json_array_size(problems); i++)
-		if (join_problem_kind(json_array_get(problems, i)) == NULL)
-			show_problem(
-			    stderr, "warning: ", json_array_get(problems, i));
-	return 0;
-}
-
-void
-health_print_warnings(struct change *ch)
-{
-	(void)ask((struct query){.change = ch, .read = print_warnings});
-}
-
-static unsigned
-print_ticket_names(const struct query *q, const json_t *status)
-{
 	const json_t *problems = json_object_get(status, "problems"), *p;
 	size_t i;
 
-	(void)q;
 	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
-		if (reply_is(p, "code", "ticket_name"))
+		if (q->view == VIEW_ALL)
+			show_problem(stderr, "", p);
+		else if (q->view == VIEW_WARNINGS
+			     ? !prevents_join(p)
+			     : finding_code(p) == PROBLEM_TICKET_NAME)
 			show_problem(stderr, "warning: ", p);
+	if (q->view == VIEW_ALL && i == 0 && count_others_alive(status) <= 0)
+		fprintf(stderr, "none of the known members answers\n  %s\n",
+		    problem_kinds[PROBLEM_MEMBERS_LOST].remedy);
 	return 0;
 }
 
 void
-health_print_ticket_names(struct change *ch)
+health_print_problems(struct change *ch, enum problem_view view)
 {
-	(void)ask((struct query){.change = ch, .read = print_ticket_names});
+	(void)ask(
+	    (struct query){.change = ch, .read = print_problems, .view = view});
 }
 
 enum change_result
@@ -275,7 +230,7 @@ health_await_join(struct change *ch)
 		    health & HEALTH_ANSWERS
 			? "this host has not joined"
 			: "the daemon does not answer; see its log");
-		health_print_problems(ch);
+		health_print_problems(ch, VIEW_ALL);
 		return CHANGE_UNFINISHED;
 	}
 	if (!(health_await(ch, HEALTH_PINGS, TUNNEL_WAIT) & HEALTH_PINGS))

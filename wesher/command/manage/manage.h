@@ -163,10 +163,9 @@ enum change_result health_await_join(struct change *ch);
 /* Wait for a daemon that may not run yet, and with has_members for its tunnels. Returns 0
  * or -1. */
 int health_await_mesh(struct change *ch, bool has_members);
-/* Print the problems that do not keep the host from joining. */
-void health_print_warnings(struct change *ch);
-/* Print only the problems ticket_name. */
-void health_print_ticket_names(struct change *ch);
+/* The warnings are the problems that do not keep the host from joining. */
+enum problem_view { VIEW_ALL, VIEW_WARNINGS, VIEW_TICKET_NAMES };
+void health_print_problems(struct change *ch, enum problem_view view);
 /* Print this host's name and address, and the number of members. */
 void health_print_summary(struct change *ch);
 

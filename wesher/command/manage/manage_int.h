@@ -26,7 +26,6 @@ int unit_restart(const struct unit *u);
 /* Wait until the daemon has all the wanted bits, has ended, or the time is up. Returns
  * its last bits. */
 unsigned health_await(struct change *ch, unsigned wanted, int seconds);
-void health_print_problems(struct change *ch);
 /* Check that the daemon knows the exit nodes of ch->conf. Returns 0 or -1. */
 int health_check_exit_nodes(struct change *ch);
 

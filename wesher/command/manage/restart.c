@@ -228,7 +228,7 @@ try_settings(struct change *ch, unsigned wanted, bool *has_left)
 	*has_left = if_nametoindex(d->interface) == 0;
 	if (!(health & HEALTH_ANSWERS))
 		return "the new daemon has ended";
-	health_print_problems(ch);
+	health_print_problems(ch, VIEW_ALL);
 	return health & HEALTH_JOINED ? "no tunnel worked after the change"
 				      : "no member answered after the change";
 }

@@ -23,12 +23,6 @@ show_problem(FILE *out, const char *prefix, const json_t *problem)
 	print_cause(out, problem);
 }
 
-static enum problem_code
-code_of(const json_t *entry)
-{
-	return problem_code_named(reply_raw(entry, "code"));
-}
-
 /* Returns the line above an entry that affects all of this host's traffic, or NULL. */
 static const char *
 headline(const json_t *doc, enum problem_code code)
@@ -68,7 +62,7 @@ print_list(FILE *out, const json_t *doc, const char *key, const char *prefix)
 
 	json_array_foreach(json_object_get(doc, key), i, entry)
 	{
-		const enum problem_code code = code_of(entry);
+		const enum problem_code code = finding_code(entry);
 		const char *head = headline(doc, code);
 
 		if (head != NULL) {
@@ -117,8 +111,8 @@ is_locked_out(const json_t *doc)
 
 	json_array_foreach(json_object_get(doc, "problems"), i, problem)
 	{
-		if (problem_is_refusal(code_of(problem)) ||
-		    (code_of(problem) == PROBLEM_RENAMED &&
+		if (problem_is_refusal(finding_code(problem)) ||
+		    (finding_code(problem) == PROBLEM_RENAMED &&
 			!reply_is(
 			    json_object_get(doc, "admission"), "mode", "off")))
 			return true;
@@ -136,8 +130,8 @@ has_dead_tunnel(const json_t *doc, const json_t *member)
 	{
 		/* A firewall in the tunnel may let some traffic pass. */
 		if (reply_is(problem, "subject", reply_raw(member, "name")) &&
-		    code_of(problem) != PROBLEM_HOST_FIREWALL &&
-		    problem_breaks_tunnel(code_of(problem)))
+		    finding_code(problem) != PROBLEM_HOST_FIREWALL &&
+		    problem_breaks_tunnel(finding_code(problem)))
 			return true;
 	}
 	return false;

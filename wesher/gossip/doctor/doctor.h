@@ -196,7 +196,7 @@ LIST_HEAD(findings, finding);
 void findings_set(struct findings *all, const struct self *self,
     const struct member *mb, const struct tunnel_verdict *v);
 bool findings_have(const struct findings *all, const struct member *mb);
-/* Ping passes the firewall of that host, so its findings become notes. With NULL, all
+/* The firewall of that host filters on purpose, so its findings become notes. With NULL, all
  * become problems again. */
 void findings_excuse(
     struct findings *all, const struct self *self, const char *host);

@@ -52,7 +52,8 @@ findings_set(struct findings *all, const struct self *self,
     const struct member *mb, const struct tunnel_verdict *v)
 {
 	struct finding *f = find(all, mb);
-	const bool is_excused = f != NULL && f->is_excused && v->ping_decides &&
+	const bool is_excused = f != NULL && f->is_excused &&
+				v->code == PROBLEM_HOST_FIREWALL &&
 				v->blames_self == f->verdict.blames_self;
 	struct peer_view view;
 
@@ -95,7 +96,9 @@ findings_excuse(struct findings *all, const struct self *self, const char *host)
 
 	LIST_FOREACH (f, all, entry)
 		if (host == NULL || strcmp(host, subject_of(self, f)) == 0)
-			f->is_excused = host != NULL && f->verdict.ping_decides;
+			f->is_excused = host != NULL &&
+					f->verdict.code ==
+					    PROBLEM_HOST_FIREWALL;
 }
 
 static bool
@@ -131,8 +134,7 @@ findings_report(
 			remove_finding(f);
 		else if (f->is_excused)
 			problem_note(list, f->verdict.code, subject_of(self, f),
-			    "its firewall lets ping pass the tunnel, but not "
-			    "wesher's probes");
+			    FIREWALL_FILTERS);
 		else
 			problem_report(list, f->verdict.code,
 			    subject_of(self, f), "%s", f->verdict.cause);

@@ -288,7 +288,10 @@ deliver_verdicts(struct probe_runs *all, const struct probe_run *r)
 		if ((mb = tunnel_probe_member(t)) == NULL)
 			continue;
 		v = tunnel_verdict_of(self, mb, &t->evidence);
-		findings_set(&all->findings, self, mb, &v);
+		/* Only the command can tell whether a firewall filters on purpose. */
+		if (r->id == 0 || v.code != PROBLEM_HOST_FIREWALL ||
+		    findings_have(&all->findings, mb))
+			findings_set(&all->findings, self, mb, &v);
 		is_whole &= json_array_append_new(
 				members, member_json(t, mb, &v)) == 0;
 		mtu = MAX(mtu, t->evidence.search.mtu);

@@ -150,12 +150,13 @@ firewall_fault(
 	struct tunnel_verdict v = fault(PROBLEM_HOST_FIREWALL, "");
 
 	v.blames_self = at == OWN_OUTPUT || at == OWN_INPUT;
-	v.ping_decides = at == OWN_OUTPUT || at == FAR_INPUT;
+	v.ping_decides = at != OWN_INPUT;
 	snprintf(v.cause, sizeof(v.cause),
 	    "its firewall drops %s probes to UDP port %u on wesher's "
 	    "interface: it blocks all traffic there, or allows only some",
 	    at == OWN_INPUT || at == FAR_INPUT ? "incoming" : "outgoing",
-	    v.ping_decides ? mb->at.port : self->conf->cluster_port);
+	    at == OWN_OUTPUT || at == FAR_INPUT ? mb->at.port
+						: self->conf->cluster_port);
 	return v;
 }
 

@@ -112,8 +112,8 @@ join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 
 /* Notify seeds.c last, because it may start other joins. */
 static void
-fail_attempt(
-    struct join *join, int64_t now, struct join_attempt *o, const char *why)
+fail_attempt(struct join *join, int64_t now, struct join_attempt *o, int error,
+    const char *why)
 {
 	uint32_t id = o->id;
 
@@ -123,12 +123,12 @@ fail_attempt(
 	if (TAILQ_EMPTY(&join->attempts.list))
 		join->addrs->overlay.silent_until = now;
 	if (!failed_tried(join->failed, id, false))
-		seeds_tried(join->seeds, now, id, JOIN_FAILED, why);
+		seeds_tried(join->seeds, now, id, JOIN_FAILED, error, why);
 }
 
 void
 join_attempt_detected(struct join *join, int64_t now, uint32_t id,
-    enum dial_back_answer answer, const char *why)
+    enum dial_back_answer answer, int error, const char *why)
 {
 	struct join_attempt *o;
 
@@ -142,7 +142,7 @@ join_attempt_detected(struct join *join, int64_t now, uint32_t id,
 	/* A probe that is under way reports the failure, with its own reason. */
 	if (why != NULL && o->awaits_nat_test && o->probe_id == 0 &&
 	    o->exchange_id == 0)
-		fail_attempt(join, now, o, why);
+		fail_attempt(join, now, o, error, why);
 }
 
 bool
@@ -218,14 +218,14 @@ join_attempts_follow_up(struct join *join, int64_t now)
 		if (o->awaits_nat_test && o->answer == DIAL_BACK_NO_ANSWER &&
 		    o->nat_test_id == 0 &&
 		    join->nat->detect.state != REACH_REACHABLE)
-			fail_attempt(join, now, o, "no answer");
+			fail_attempt(join, now, o, 0, "no answer");
 		else if (o->answer == DIAL_BACK_UNSUPPORTED &&
 			 join->self->tunnel_only)
-			fail_attempt(join, now, o,
+			fail_attempt(join, now, o, 0,
 			    "the member there does not see hosts behind NAT: "
 			    "upgrade wesher there, or join another member");
 		else if ((o->exchange_id = swim_join(
 			      join->self->swim, now, &o->to, 0)) == 0)
-			fail_attempt(join, now, o, "out of memory");
+			fail_attempt(join, now, o, 0, "out of memory");
 	}
 }

@@ -9,7 +9,6 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/join/join_int.h"
-#include "wesher/gossip/net/net.h"
 #include "wesher/gossip/peers/peers.h"
 
 /* The saved members are tried this long after the hosts of --join. */
@@ -180,17 +179,18 @@ join_done(struct join *join, const struct swim_join_result *res)
 			join->inviter_at = res->to;
 	}
 	if (!failed_tried(join->failed, id, how == JOIN_SELF))
-		seeds_tried(join->seeds, join->self->now, id, how, why);
+		seeds_tried(
+		    join->seeds, join->self->now, id, how, res->error, why);
 }
 
 void
 join_enrolment_done(
-    struct join *join, int64_t now, uint32_t id, const char *why)
+    struct join *join, int64_t now, uint32_t id, int error, const char *why)
 {
 	if (why == NULL)
 		seeds_try_again(join->seeds, now, id);
 	else
-		seeds_tried(join->seeds, now, id, JOIN_FAILED, why);
+		seeds_tried(join->seeds, now, id, JOIN_FAILED, error, why);
 }
 
 void
@@ -295,22 +295,21 @@ join_expects_members(const struct join *join)
 
 static void
 report_seed(void *list, const char *host, uint16_t port, bool is_resolved,
-    const char *why)
+    int error, const char *why)
 {
 	if (!is_resolved)
 		problem_report(list, PROBLEM_JOIN_UNRESOLVED, host, "%s", why);
 	else if (why == NULL)
 		problem_report(list, PROBLEM_JOIN_NO_ANSWER, host,
 		    "it has not answered on port %u yet", port);
-	else if (strcmp(why, NET_WHY_CLOSED) == 0)
+	else if (error == EPIPE)
 		problem_report(list, PROBLEM_WRONG_KEY, host,
 		    "it has a different cluster key, or is in a different "
 		    "mesh");
-	else if (strcmp(why, strerror(ECONNREFUSED)) == 0)
+	else if (error == ECONNREFUSED)
 		problem_report(list, PROBLEM_JOIN_REFUSED, host,
 		    "it refuses connections to port %u", port);
-	else if (strcmp(why, NET_WHY_CONNECT_TIMEOUT) == 0 ||
-		 strcmp(why, strerror(EHOSTUNREACH)) == 0)
+	else if (error == ETIMEDOUT || error == EHOSTUNREACH)
 		problem_report(list, PROBLEM_JOIN_NO_ANSWER, host,
 		    "it does not answer on port %u", port);
 	else

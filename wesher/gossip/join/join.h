@@ -27,7 +27,7 @@ struct join_attempts {
 /* The dial-back request `id` has ended. If it has failed, `why` gives the
  * reason. */
 void join_attempt_detected(struct join *join, int64_t now, uint32_t id,
-    enum dial_back_answer answer, const char *why);
+    enum dial_back_answer answer, int error, const char *why);
 /* Start the next step of each join that is ready for it. */
 void join_attempts_follow_up(struct join *join, int64_t now);
 
@@ -214,7 +214,7 @@ void join_done(struct join *join, const struct swim_join_result *res);
 /* An enrolment request has ended. why is NULL if this host has got a cluster
  * key. */
 void join_enrolment_done(
-    struct join *join, int64_t now, uint32_t id, const char *why);
+    struct join *join, int64_t now, uint32_t id, int error, const char *why);
 /* Try all hosts that are not reached yet, without waiting for their
  * back-off. */
 void join_hurry(struct join *join, int64_t now);

@@ -140,7 +140,7 @@ enum join_outcome {
 };
 /* Report how the join with this id has ended. */
 void seeds_tried(struct seeds *s, int64_t now, uint32_t id,
-    enum join_outcome how, const char *why);
+    enum join_outcome how, int error, const char *why);
 /* The attempt with this id only fetched the cluster key: try its target again. */
 void seeds_try_again(struct seeds *s, int64_t now, uint32_t id);
 
@@ -161,7 +161,7 @@ void seeds_hurry(struct seeds *s, int64_t now);
 /* Call fn for each host of --join that fails, with the reason; NULL while a slow try lasts. */
 void seeds_each_failure(const struct seeds *s, int64_t now,
     void (*fn)(void *arg, const char *host, uint16_t port, bool is_resolved,
-	const char *why),
+	int error, const char *why),
     void *arg);
 
 #endif

@@ -56,6 +56,7 @@ struct target {
 	bool forwarded;
 	bool urgent; /* see seeds_try_now() */
 	bool warned; /* the warning that joins fail was logged */
+	int error; /* of the last try, or 0 */
 	char why[128]; /* why the last try failed */
 };
 
@@ -150,6 +151,13 @@ seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now)
 		    s, ipaddr_str(&to->ip, host), to->port, true, now);
 	t->disabled = false;
 	return 0;
+}
+
+static void
+set_failure(struct target *t, int error, const char *why)
+{
+	t->error = error;
+	strlcpy(t->why, why, sizeof(t->why));
 }
 
 static unsigned
@@ -273,7 +281,7 @@ try_next_addrs(struct seeds *s, struct target *t, int64_t now)
 		if (s->ops.known(s->arg, &to))
 			t->reached = true;
 		else if ((t->ids[i] = s->ops.attempt(s->arg, &to)) == 0)
-			strlcpy(t->why, "out of memory", sizeof(t->why));
+			set_failure(t, 0, "out of memory");
 	}
 	t->next = now + JOIN_TIMEOUT;
 	if (t->next_addr >= t->naddrs && count_joins(t) == 0)
@@ -300,15 +308,14 @@ seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 		if (t->addrs != NULL)
 			memcpy(t->addrs, addrs, n * sizeof(*addrs));
 		else
-			strlcpy(t->why, why != NULL ? why : "out of memory",
-			    sizeof(t->why));
+			set_failure(t, 0, why != NULL ? why : "out of memory");
 	}
 	try_next_addrs(s, t, now);
 }
 
 void
 seeds_tried(struct seeds *s, int64_t now, uint32_t id, enum join_outcome how,
-    const char *why)
+    int error, const char *why)
 {
 	struct target *t;
 	unsigned k;
@@ -324,7 +331,7 @@ seeds_tried(struct seeds *s, int64_t now, uint32_t id, enum join_outcome how,
 		else if (how == JOIN_SELF && t->naddrs == 1)
 			t->disabled = true;
 		else
-			strlcpy(t->why, why, sizeof(t->why));
+			set_failure(t, error, why);
 		try_next_addrs(s, t, now);
 		return;
 	}
@@ -395,7 +402,7 @@ run_target(struct seeds *s, struct target *t, int64_t now)
 		/* When memory is short, the end of a join may never be
 		 * reported. */
 		memset(t->ids, 0, sizeof(t->ids));
-		strlcpy(t->why, "no answer", sizeof(t->why));
+		set_failure(t, 0, "no answer");
 		finish_round(s, t, now);
 		break;
 	case TARGET_DONE:
@@ -568,7 +575,8 @@ seeds_drop(struct seeds *s, const struct ipport *to)
 
 void
 seeds_each_failure(const struct seeds *s, int64_t now,
-    void (*fn)(void *, const char *, uint16_t, bool, const char *), void *arg)
+    void (*fn)(void *, const char *, uint16_t, bool, int, const char *),
+    void *arg)
 {
 	const struct target *t;
 
@@ -577,8 +585,9 @@ seeds_each_failure(const struct seeds *s, int64_t now,
 		    now - t->since < WARN_DELAY)
 			continue;
 		if (t->why[0] != '\0')
-			fn(arg, t->host, t->port, t->naddrs > 0, t->why);
+			fn(arg, t->host, t->port, t->naddrs > 0, t->error,
+			    t->why);
 		else if (t->state == TARGET_TRYING && !t->reached)
-			fn(arg, t->host, t->port, true, NULL);
+			fn(arg, t->host, t->port, true, 0, NULL);
 	}
 }

@@ -281,7 +281,7 @@ recv_enrolment_request(struct mesh *m, int64_t now, const struct ipport *from,
 
 static void
 recv_enrolment_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
-    const struct slice *body, const char *why)
+    const struct slice *body, int error, const char *why)
 {
 	struct sync_message sync;
 	struct record admission;
@@ -289,7 +289,7 @@ recv_enrolment_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 
 	if (why != NULL || m->self.leaving)
 		enrolment_failed(
-		    &m->trust, now, id, why != NULL ? why : "leaving");
+		    &m->trust, now, id, error, why != NULL ? why : "leaving");
 	else if (invitee_reply_get(type, body->p, body->len, &admission))
 		enrolment_recv_admission(&m->trust, now, id, &admission);
 	else if (sync_message_get(type, body->p, body->len,
@@ -297,7 +297,8 @@ recv_enrolment_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 		 sync.is_reply && sync.boxed)
 		enrolment_recv_sync(&m->trust, now, id, &sync);
 	else
-		enrolment_failed(&m->trust, now, id, "its answer is malformed");
+		enrolment_failed(
+		    &m->trust, now, id, 0, "its answer is malformed");
 	sodium_memzero(&sync, sizeof(sync));
 	free(owned);
 }
@@ -342,7 +343,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 /* A stream that this host opened has ended. why is NULL if it was answered. */
 static void
 stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
-    const uint8_t *body, size_t len, const char *why)
+    const uint8_t *body, size_t len, int error, const char *why)
 {
 	const enum stream_owner owner = self_stream_owner(id);
 	enum dial_back_answer answer;
@@ -356,7 +357,7 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 	switch (owner) {
 	case STREAM_ENROLMENT:
 		recv_enrolment_reply(
-		    m, now, id, type, &(struct slice){body, len}, why);
+		    m, now, id, type, &(struct slice){body, len}, error, why);
 		break;
 	case STREAM_SWIM:
 		if (why == NULL) {
@@ -365,14 +366,14 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 			swim_stream_reply(
 			    m->self.swim, now, id, type, body, len);
 		} else
-			swim_stream_failed(m->self.swim, now, id, why);
+			swim_stream_failed(m->self.swim, now, id, error, why);
 		break;
 	case STREAM_NAT_DETECT:
 		answer = nat_detect_reply(&m->nat, now, id, body, len, why);
-		join_attempt_detected(&m->join, now, id, answer, why);
+		join_attempt_detected(&m->join, now, id, answer, error, why);
 		break;
 	case STREAM_PORTCHECK:
-		portcheck_reply(&m->nat, now, id, body, len, why);
+		portcheck_reply(&m->nat, now, id, body, len, error, why);
 		break;
 	case STREAM_TCP_PATH:
 		recv_tcp_reply(m, id, type, body, len, why);
@@ -394,13 +395,14 @@ void
 mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len)
 {
-	stream_done(m, now, id, type, body, len, NULL);
+	stream_done(m, now, id, type, body, len, 0, NULL);
 }
 
 void
-mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why)
+mesh_failed(
+    struct mesh *m, int64_t now, uint32_t id, int error, const char *why)
 {
-	stream_done(m, now, id, 0, NULL, 0, why);
+	stream_done(m, now, id, 0, NULL, 0, error, why);
 }
 
 void

@@ -43,7 +43,8 @@ mesh_doctor_found(
 	findings_excuse(&m->probes.findings, &m->self, NULL);
 	for (i = 0; i < json_array_size(list); i++)
 		if (parse_finding(json_array_get(list, i), &subject, &cause) ==
-		    PROBLEM_HOST_FIREWALL)
+			PROBLEM_HOST_FIREWALL &&
+		    cause[0] == '\0')
 			findings_excuse(&m->probes.findings, &m->self, subject);
 	json_decref(m->findings);
 	m->findings = list;
@@ -65,7 +66,7 @@ findings_report_problems(struct mesh *m)
 	for (i = 0; i < json_array_size(m->findings); i++)
 		if ((code = parse_finding(json_array_get(m->findings, i),
 			 &subject, &cause)) != PROBLEM_KINDS &&
-		    code != PROBLEM_HOST_FIREWALL)
+		    cause[0] != '\0')
 			problem_report(
 			    &m->problems, code, subject, "%s", cause);
 }

@@ -101,7 +101,8 @@ int mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
     size_t *replylen);
 void mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len);
-void mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why);
+void mesh_failed(
+    struct mesh *m, int64_t now, uint32_t id, int error, const char *why);
 void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
     const struct ipaddr *addrs, size_t n, const char *why);
 

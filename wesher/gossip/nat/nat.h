@@ -222,7 +222,7 @@ void portcheck_request(struct nat *nat, int64_t now, uint8_t type,
     const uint8_t *body, size_t len);
 /* The stream `id` has ended. why is NULL if it was answered. */
 void portcheck_reply(struct nat *nat, int64_t now, uint32_t id,
-    const uint8_t *body, size_t len, const char *why);
+    const uint8_t *body, size_t len, int error, const char *why);
 
 /* relay_server.c */
 

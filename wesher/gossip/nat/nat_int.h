@@ -77,6 +77,7 @@ struct portcheck_host {
 	 * 1. */
 	uint32_t seqno;
 	enum dial_back_answer answer; /* the answer to the dial-back request */
+	int error; /* of the request, or 0 */
 	char why[160]; /* why the request failed, or "" */
 	/* This host's address, as the other host sees it. */
 	struct ipaddr observed;

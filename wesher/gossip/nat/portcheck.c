@@ -396,7 +396,7 @@ portcheck_request(
 
 void
 portcheck_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
-    size_t len, const char *why)
+    size_t len, int error, const char *why)
 {
 	struct portcheck_host *h;
 	struct msg_ack a;
@@ -409,6 +409,7 @@ portcheck_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
 			if (why == NULL && (msg_get_ack(body, len, &a) == -1 ||
 					       a.seqno != h->seqno))
 				why = "the answer is not a member's";
+			h->error = error;
 			if (why != NULL)
 				strlcpy(h->why, why, sizeof(h->why));
 			else

@@ -34,12 +34,6 @@ struct local_filter;
  * is dropped, counted, and logged once per source and minute.
  */
 
-/* Reasons for a failed stream that the list of problems tells apart. */
-#define NET_WHY_CONNECT_TIMEOUT "connection timed out"
-#define NET_WHY_CLOSED                                                        \
-	"closed without an answer (has it another --cluster-key, or does it " \
-	"announce another address?)"
-
 struct net_handler {
 	/* Handle a decrypted packet. Returns 0 or a negative enum msg_error. */
 	int (*packet)(
@@ -52,7 +46,8 @@ struct net_handler {
 	/* One of these two reports the outcome of each net_stream(). */
 	void (*reply)(
 	    uint32_t id, uint8_t type, const uint8_t *body, size_t len);
-	void (*failed)(uint32_t id, const char *why);
+	/* error is an errno, EPIPE for a close without an answer, or 0 if none fits. */
+	void (*failed)(uint32_t id, int error, const char *why);
 };
 
 struct net_config {

@@ -43,6 +43,7 @@ struct conn {
 	bool connected;
 	uint32_t id; /* outgoing: the id that net_stream() was given */
 	const char *why; /* outgoing: why connecting failed at once */
+	int error; /* for handler.failed() */
 	uint32_t key; /* incoming: the id of the request's cluster key */
 };
 
@@ -100,13 +101,14 @@ static void
 conn_fail(struct conn *c, enum net_reason reason, const char *why)
 {
 	uint32_t id = c->id;
+	const int error = c->error;
 	bool is_outgoing = !c->incoming;
 
 	if (c->incoming && !c->answering)
 		refuse_stream(c, reason, why);
 	conn_free(c);
 	if (is_outgoing)
-		streams.cfg.handler.failed(id, why);
+		streams.cfg.handler.failed(id, error, why);
 }
 
 /* c is new or has grown: close streams until the limits are met. Returns false
@@ -383,10 +385,13 @@ on_event(struct bufferevent *bev, short what, void *arg)
 	if ((what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) == BEV_EVENT_EOF &&
 	    c->answering)
 		return;
+	c->error = what & BEV_EVENT_EOF ? EPIPE : err;
 	if (what & BEV_EVENT_EOF)
 		conn_fail(c, NET_TRUNCATED,
 		    c->incoming ? "closed before a whole message came"
-				: NET_WHY_CLOSED);
+				: "closed without an answer (has it another "
+				  "--cluster-key, or does it announce another "
+				  "address?)");
 	else
 		conn_fail(c, NET_TRUNCATED, evutil_socket_error_to_string(err));
 }
@@ -398,9 +403,12 @@ on_deadline(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
+	if (!c->connected && c->why == NULL) {
+		c->error = ETIMEDOUT;
+		c->why = "connection timed out";
+	}
 	if (!c->connected)
-		conn_fail(c, NET_TIMEOUT,
-		    c->why != NULL ? c->why : NET_WHY_CONNECT_TIMEOUT);
+		conn_fail(c, NET_TIMEOUT, c->why);
 	else if (c->incoming)
 		conn_fail(c, NET_TIMEOUT, "no whole message in time");
 	else
@@ -467,7 +475,7 @@ try_connect(
 	if (fd == -1 || queue_block(c, key, msg, len) == -1 ||
 	    bufferevent_socket_connect(c->bev,
 		is_spare ? NULL : (struct sockaddr *)&ss, (int)slen) == -1)
-		return strerror(errno);
+		return strerror(c->error = errno);
 	return NULL;
 }
 
@@ -476,7 +484,8 @@ on_no_memory(evutil_socket_t fd, short what, void *id)
 {
 	(void)fd;
 	(void)what;
-	streams.cfg.handler.failed((uint32_t)(uintptr_t)id, "out of memory");
+	streams.cfg.handler.failed(
+	    (uint32_t)(uintptr_t)id, ENOMEM, "out of memory");
 }
 
 void

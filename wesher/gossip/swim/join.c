@@ -45,9 +45,10 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags)
 }
 
 void
-join_failed(struct swim *s, const struct stream *st, const char *why)
+join_failed(struct swim *s, const struct stream *st, int error, const char *why)
 {
-	struct swim_join_result res = {.id = st->id, .to = st->to, .why = why};
+	struct swim_join_result res = {
+	    .id = st->id, .to = st->to, .error = error, .why = why};
 
 	if (st->use != USE_PING)
 		s->count.started_failed++;
@@ -76,7 +77,7 @@ join_refused(
 	char why[160];
 
 	if (msg_get_err(body, len, &text) == -1) {
-		join_failed(s, st, "the answer is malformed");
+		join_failed(s, st, 0, "the answer is malformed");
 		return;
 	}
 	if (st->use == USE_JOIN && text.len == strlen(NEW_NAME_REFUSAL) &&
@@ -86,7 +87,7 @@ join_refused(
 	}
 	snprintf(why, sizeof(why), "the other side says: %.*s",
 	    text.len > 120 ? 120 : (int)text.len, (const char *)text.p);
-	join_failed(s, st, why);
+	join_failed(s, st, 0, why);
 }
 
 /* Fill in what the answer says about this host. */
@@ -203,7 +204,7 @@ join_reply(
 
 	if (state_scan(s, body, len, &v, &scan) == -1) {
 		s->count.bad_message++;
-		join_failed(s, st, "the answer is malformed");
+		join_failed(s, st, 0, "the answer is malformed");
 		return;
 	}
 	res.query = v.query;

@@ -101,7 +101,7 @@ swim_stream_reply(struct swim *s, int64_t now, uint32_t id, uint8_t type,
 	else if (type == MSG_ERR)
 		join_refused(s, st, body, len);
 	else if (type != MSG_PUSHPULL)
-		join_failed(s, st, "the answer is not a member list");
+		join_failed(s, st, 0, "the answer is not a member list");
 	else if (st->use == USE_JOIN || st->use == USE_QUERY)
 		join_reply(s, st, body, len);
 	else
@@ -110,14 +110,15 @@ swim_stream_reply(struct swim *s, int64_t now, uint32_t id, uint8_t type,
 }
 
 void
-swim_stream_failed(struct swim *s, int64_t now, uint32_t id, const char *why)
+swim_stream_failed(
+    struct swim *s, int64_t now, uint32_t id, int error, const char *why)
 {
 	struct stream *st = stream_take(s, id);
 
 	swim_set_now(s, now);
 	if (st == NULL)
 		return;
-	join_failed(s, st, why);
+	join_failed(s, st, error, why);
 	if (st->use == USE_FEED)
 		feed_continue(s, &st->to, st->progress, st->progress.nmissing);
 	free(st);

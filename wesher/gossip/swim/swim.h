@@ -266,6 +266,7 @@ struct swim_join_result {
 	size_t self_metalen;
 	uint32_t self_inc;
 	struct ipport self_at; /* ip.len 0: the answer lacks this host */
+	int error; /* as given to swim_stream_failed(), or 0 */
 	const char *why; /* when !ok: a clause, valid during the call */
 };
 
@@ -422,8 +423,8 @@ int swim_stream_request(struct swim *s, int64_t now, const struct ipport *from,
 void swim_stream_reply(struct swim *s, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len);
 /* The stream failed; why is a short clause ("connection refused"). */
-void
-swim_stream_failed(struct swim *s, int64_t now, uint32_t id, const char *why);
+void swim_stream_failed(
+    struct swim *s, int64_t now, uint32_t id, int error, const char *why);
 
 #define SWIM_JOIN_QUERY 0x01 /* only read the member list, without joining */
 

@@ -667,7 +667,8 @@ void join_reply(
 void join_refused(
     struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
 /* A stream failed, or its answer is unusable; why is a short clause. */
-void join_failed(struct swim *s, const struct stream *st, const char *why);
+void join_failed(
+    struct swim *s, const struct stream *st, int error, const char *why);
 /*
  * Schedule a push/pull in a few seconds, to learn of hosts that joined at about
  * the same time.

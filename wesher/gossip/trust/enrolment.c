@@ -181,15 +181,15 @@ request_of_stream(struct trust *trust, uint32_t id)
 
 /* The entry is freed first, because join/ may begin new requests. */
 static void
-end_request(
-    struct trust *trust, int64_t now, struct enrol_request *k, const char *why)
+end_request(struct trust *trust, int64_t now, struct enrol_request *k,
+    int error, const char *why)
 {
 	const struct enrol_request was = *k;
 
 	k->step = ENROL_FREE;
 	if (was.join_attempt_id != 0)
 		join_enrolment_done(trust->join, now, was.join_attempt_id,
-		    trust->state->has_key ? NULL : why);
+		    error, trust->state->has_key ? NULL : why);
 	else if (was.uses_enrolment_key && trust->state->has_key &&
 		 (was.cluster_key_id != keyring_id(trust, 0) ||
 		     was.step == ENROL_SECOND_REQUEST))
@@ -197,24 +197,25 @@ end_request(
 }
 
 static void
-fail_request(
-    struct trust *trust, int64_t now, struct enrol_request *k, const char *why)
+fail_request(struct trust *trust, int64_t now, struct enrol_request *k,
+    int error, const char *why)
 {
 	char at[IPPORT_STRLEN];
 
 	log_debug(
 	    "cannot exchange records with %s: %s", ipport_str(&k->to, at), why);
 	k->step = ENROL_FIRST_REQUEST;
-	end_request(trust, now, k, why);
+	end_request(trust, now, k, error, why);
 }
 
 void
-enrolment_failed(struct trust *trust, int64_t now, uint32_t id, const char *why)
+enrolment_failed(
+    struct trust *trust, int64_t now, uint32_t id, int error, const char *why)
 {
 	struct enrol_request *k = request_of_stream(trust, id);
 
 	if (k != NULL)
-		fail_request(trust, now, k, why);
+		fail_request(trust, now, k, error, why);
 }
 
 void
@@ -245,7 +246,7 @@ enrolment_recv_sync(struct trust *trust, int64_t now, uint32_t id,
 		 * has accepted this host's key. */
 		if (msg != NULL || !reply->has_key)
 			k->step = ENROL_FIRST_REQUEST;
-		end_request(trust, now, k,
+		end_request(trust, now, k, 0,
 		    reply->status == HOST_ADMITTED
 			? "the member there is not admitted, or has no cluster "
 			  "key"
@@ -263,7 +264,7 @@ enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
 	if (k == NULL)
 		return;
 	if (k->step != ENROL_AWAITS_ADMISSION) {
-		fail_request(trust, now, k, "its answer is malformed");
+		fail_request(trust, now, k, 0, "its answer is malformed");
 		return;
 	}
 	trust->enrolment.was_answered = true;
@@ -275,9 +276,9 @@ enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
 	if (!invite_uses_enrolment(trust) ||
 	    admission->sig.kind != RECORD_NONE) {
 		if (!begin_exchange(trust, k))
-			end_request(trust, now, k, "out of memory");
+			end_request(trust, now, k, 0, "out of memory");
 	} else if (k->tries >= ADMISSION_POLLS_MAX)
-		end_request(trust, now, k, INVITE_UNANSWERED);
+		end_request(trust, now, k, 0, INVITE_UNANSWERED);
 }
 
 static void

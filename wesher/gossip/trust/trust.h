@@ -190,7 +190,7 @@ void enrolment_recv_sync(struct trust *trust, int64_t now, uint32_t id,
 void enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
     const struct record *admission);
 void enrolment_failed(
-    struct trust *trust, int64_t now, uint32_t id, const char *why);
+    struct trust *trust, int64_t now, uint32_t id, int error, const char *why);
 
 /* exchange.c */
 

@@ -278,6 +278,10 @@ struct problem_kind {
 	bool is_permanent; /* Waiting does not help. */
 };
 extern const struct problem_kind problem_kinds[PROBLEM_KINDS];
+/* The cause of host_firewall as a note. */
+#define FIREWALL_FILTERS                                                    \
+	"its firewall lets some traffic pass the tunnel, but not wesher's " \
+	"probes"
 
 /* Returns PROBLEM_KINDS for an unknown name. */
 enum problem_code problem_code_named(const char *name);

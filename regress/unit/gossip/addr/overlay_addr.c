@@ -322,7 +322,7 @@ test_a_look_that_fails(void **state)
 
 	(void)state;
 	look();
-	mesh_failed(w.mesh, w.now, w.stream_id, "refused");
+	mesh_failed(w.mesh, w.now, w.stream_id, 0, "refused");
 	/* Others may join this host in the meantime; the next try asks for
 	 * members again. */
 	assert_true(request(head) > 0);

@@ -153,6 +153,9 @@ test_ping_excuses_only_the_firewall_that_it_passed(void **state)
 	assert_false(findings_have(all, member));
 	e.sent_back = PROBE_DENIED;
 	(void)listed(&e);
+	assert_false(findings_have(all, member));
+	e.sent = PROBE_DENIED;
+	(void)listed(&e);
 	findings_excuse(all, &w.mesh->self, "node2");
 	assert_true(findings_have(all, member));
 }

@@ -59,8 +59,8 @@ test_both_streams_fail(void **state)
 {
 	(void)state;
 	start_newcomer();
-	mesh_failed(w.mesh, w.now, question(0)->id, "refused");
-	mesh_failed(w.mesh, w.now, w.stream_id, "refused");
+	mesh_failed(w.mesh, w.now, question(0)->id, 0, "refused");
+	mesh_failed(w.mesh, w.now, w.stream_id, 0, "refused");
 	assert_tries_again();
 }
 
@@ -69,7 +69,7 @@ test_only_the_test_fails(void **state)
 {
 	(void)state;
 	start_newcomer();
-	mesh_failed(w.mesh, w.now, question(0)->id, "reset");
+	mesh_failed(w.mesh, w.now, question(0)->id, 0, "reset");
 	join_answer(two, 2);
 	assert_tries_again();
 }

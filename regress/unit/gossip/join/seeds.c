@@ -108,11 +108,11 @@ test_every_address_is_tried(void **state)
 	seeds_resolved(j, 0, w.target, a, 3, NULL);
 	assert_int_equal(w.attempts, 3);
 	assert_int_equal(w.to[2].port, 1234);
-	seeds_tried(j, 0, 1, JOIN_FAILED, "connection refused");
+	seeds_tried(j, 0, 1, JOIN_FAILED, 0, "connection refused");
 	w.nknown = 2;
-	seeds_tried(j, 0, 2, JOIN_REACHED, NULL);
+	seeds_tried(j, 0, 2, JOIN_REACHED, 0, NULL);
 	assert_int_equal(seeds_pending(j), 1); /* one try is still open */
-	seeds_tried(j, 0, 3, JOIN_FAILED, "time-out");
+	seeds_tried(j, 0, 3, JOIN_FAILED, 0, "time-out");
 	assert_true(seeds_any_reached(j));
 	assert_int_equal(seeds_pending(j), 0);
 	assert_true(seeds_deadline(j) == NEVER);
@@ -135,7 +135,7 @@ test_more_addresses_than_at_once(void **state)
 	seeds_resolved(j, 0, 0, a, 20, NULL);
 	assert_true(w.attempts < 20);
 	for (id = 1; id <= 20; id++)
-		seeds_tried(j, 0, id, JOIN_FAILED, "refused");
+		seeds_tried(j, 0, id, JOIN_FAILED, 0, "refused");
 	assert_int_equal(w.attempts, 20);
 	assert_true(seeds_deadline(j) != NEVER);
 }
@@ -174,7 +174,7 @@ test_this_host_is_not_a_join(void **state)
 	seeds_add(j, "me", 0);
 	seeds_tick(j, 0);
 	seeds_resolved(j, 0, 0, &a, 1, NULL);
-	seeds_tried(j, 0, 1, JOIN_SELF, NULL);
+	seeds_tried(j, 0, 1, JOIN_SELF, 0, NULL);
 	assert_false(seeds_any_reached(j));
 	assert_true(seeds_deadline(j) == NEVER);
 }
@@ -190,8 +190,8 @@ test_this_host_among_others(void **state)
 	seeds_add(j, "all", 0);
 	seeds_tick(j, 0);
 	seeds_resolved(j, 0, 0, a, 2, NULL);
-	seeds_tried(j, 0, 1, JOIN_SELF, "");
-	seeds_tried(j, 0, 2, JOIN_FAILED, "refused");
+	seeds_tried(j, 0, 1, JOIN_SELF, 0, "");
+	seeds_tried(j, 0, 2, JOIN_FAILED, 0, "refused");
 	assert_true(seeds_deadline(j) != NEVER);
 }
 
@@ -226,7 +226,7 @@ test_saved_members_stop_at_the_first_answer(void **state)
 	/* Not a hundred connections at once. */
 	assert_true(w.resolves > 0 && w.resolves <= 8);
 	seeds_resolved(j, 0, 0, &to.ip, 1, NULL);
-	seeds_tried(j, 0, 1, JOIN_REACHED, NULL);
+	seeds_tried(j, 0, 1, JOIN_REACHED, 0, NULL);
 	w.resolves = 0;
 	seeds_tick(j, 0);
 	assert_int_equal(w.resolves, 0);
@@ -253,7 +253,7 @@ test_late_and_foreign_answers(void **state)
 
 	addr("192.0.2.1", &a);
 	seeds_resolved(j, 0, 7, &a, 1, NULL);
-	seeds_tried(j, 0, 99, JOIN_REACHED, NULL);
+	seeds_tried(j, 0, 99, JOIN_REACHED, 0, NULL);
 	assert_false(seeds_any_reached(j));
 	seeds_add(j, "seed", 0);
 	seeds_resolved(j, 0, 0, &a, 1, NULL); /* an answer without a request */
@@ -279,7 +279,7 @@ test_known_ones_among_many(void **state)
 	seeds_resolved(j, 0, 0, a, 20, NULL);
 	assert_int_equal(w.attempts, 8);
 	for (i = 1; i <= 8; i++)
-		seeds_tried(j, 0, (uint32_t)i, JOIN_FAILED, "refused");
+		seeds_tried(j, 0, (uint32_t)i, JOIN_FAILED, 0, "refused");
 	assert_int_equal(seeds_pending(j), 0);
 }
 
@@ -345,11 +345,11 @@ test_attempt_that_never_ends(void **state)
 	}
 	assert_int_equal(w.resolves, 2);
 	/* The late result is ignored. */
-	seeds_tried(j, now, 1, JOIN_FAILED, "too late");
+	seeds_tried(j, now, 1, JOIN_FAILED, 0, "too late");
 	seeds_resolved(j, now, 0, a, 2, NULL);
 	assert_int_equal(w.attempts, 4);
-	seeds_tried(j, now, 3, JOIN_FAILED, "refused");
-	seeds_tried(j, now, 4, JOIN_REACHED, NULL);
+	seeds_tried(j, now, 3, JOIN_FAILED, 0, "refused");
+	seeds_tried(j, now, 4, JOIN_REACHED, 0, NULL);
 	assert_true(seeds_any_reached(j));
 	assert_int_equal(seeds_pending(j), 0);
 }
@@ -388,7 +388,7 @@ test_failures_are_told_once(void **state)
 	/* The success is logged, too. */
 	seeds_tick(j, now);
 	seeds_resolved(j, now, 0, &to.ip, 1, NULL);
-	seeds_tried(j, now, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, now, w.id, JOIN_REACHED, 0, NULL);
 	assert_int_equal(w.lines, 2);
 }
 
@@ -423,7 +423,7 @@ test_again_is_a_beginning(void **state)
 	seeds_add(j, "seed", 0);
 	seeds_tick(j, 0);
 	seeds_resolved(j, 0, 0, &a, 1, NULL);
-	seeds_tried(j, 0, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, 0, w.id, JOIN_REACHED, 0, NULL);
 	log_init(LOG_D_SINK, LOG_L_INFO, "test", -1);
 	log_sink(on_line);
 	seeds_restart(j, 100 * US_PER_S, false);
@@ -448,10 +448,10 @@ test_quick_success_is_silent(void **state)
 	seeds_add(j, "seed", 0);
 	seeds_tick(j, 0);
 	seeds_resolved(j, 0, 0, &a, 1, NULL);
-	seeds_tried(j, 0, w.id, JOIN_FAILED, "connection refused");
+	seeds_tried(j, 0, w.id, JOIN_FAILED, 0, "connection refused");
 	seeds_tick(j, US_PER_S);
 	seeds_resolved(j, US_PER_S, 0, &a, 1, NULL);
-	seeds_tried(j, US_PER_S, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, US_PER_S, w.id, JOIN_REACHED, 0, NULL);
 	assert_int_equal(w.lines, 0);
 }
 
@@ -472,9 +472,9 @@ test_again(void **state)
 	seeds_tick(j, 0);
 	assert_int_equal(w.resolves, 2);
 	seeds_resolved(j, 0, 0, &a, 1, NULL);
-	seeds_tried(j, 0, w.attempts, JOIN_REACHED, NULL);
+	seeds_tried(j, 0, w.attempts, JOIN_REACHED, 0, NULL);
 	seeds_resolved(j, 0, 1, &saved.ip, 1, NULL);
-	seeds_tried(j, 0, w.attempts, JOIN_REACHED, NULL);
+	seeds_tried(j, 0, w.attempts, JOIN_REACHED, 0, NULL);
 	assert_int_equal(seeds_pending(j), 0);
 	seeds_restart(j, 100, false);
 	assert_int_equal(seeds_pending(j), 1);
@@ -516,7 +516,7 @@ rounds(struct seeds *j, int64_t until)
 		if (w.resolves > n)
 			seeds_resolved(j, d, w.target, NULL, 0, "no");
 		/* The last known address is tried then, and fails. */
-		seeds_tried(j, d, w.id, JOIN_FAILED, "time-out");
+		seeds_tried(j, d, w.id, JOIN_FAILED, 0, "time-out");
 	}
 	return w.resolves - before;
 }
@@ -551,7 +551,7 @@ test_lost_is_tried_again(void **state)
 	seeds_resolved(j, t0 + 51 * hour, w.target, &a, 1, NULL);
 	assert_int_equal(w.to[(w.attempts - 1) % 64].ip.b[3], 7);
 	w.known = true;
-	seeds_tried(j, t0 + 51 * hour, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, t0 + 51 * hour, w.id, JOIN_REACHED, 0, NULL);
 	assert_true(seeds_deadline(j) == NEVER);
 }
 
@@ -612,7 +612,7 @@ test_translated(void **state)
 	seeds_add(j, "seed", t0);
 	seeds_tick(j, t0);
 	seeds_resolved(j, t0, 0, &a, 1, NULL);
-	seeds_tried(j, t0, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, t0, w.id, JOIN_REACHED, 0, NULL);
 	assert_int_equal(seeds_pending(j), 0);
 	seeds_members_changed(j, t0, w.online < 2);
 	assert_int_equal(seeds_pending(j), 0);
@@ -622,7 +622,7 @@ test_translated(void **state)
 
 	/* A host that is alone has lost that member, too. */
 	seeds_resolved(j, t0 + 300 * US_PER_S, 0, &a, 1, NULL);
-	seeds_tried(j, t0 + 300 * US_PER_S, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, t0 + 300 * US_PER_S, w.id, JOIN_REACHED, 0, NULL);
 	w.online = 1;
 	seeds_members_changed(j, t0 + 310 * US_PER_S, w.online < 2);
 	assert_true(seeds_deadline(j) < t0 + 330 * US_PER_S);
@@ -644,9 +644,9 @@ test_only_names_of_join_can_be_lost(void **state)
 	assert_int_equal(seeds_count_join_hosts(j), 1);
 	seeds_tick(j, t0);
 	seeds_resolved(j, t0, 0, &saved.ip, 1, NULL);
-	seeds_tried(j, t0, w.id, JOIN_REACHED, NULL);
+	seeds_tried(j, t0, w.id, JOIN_REACHED, 0, NULL);
 	seeds_resolved(j, t0, 1, &a, 1, NULL);
-	seeds_tried(j, t0, w.id, JOIN_SELF, NULL);
+	seeds_tried(j, t0, w.id, JOIN_SELF, 0, NULL);
 	assert_int_equal(seeds_count_join_hosts(j), 0);
 	seeds_members_changed(j, t0, w.online < 2);
 	assert_int_equal(seeds_pending(j), 0);

@@ -772,7 +772,7 @@ test_leave_within_a_join(void **state)
 	run_for(1900 * US_PER_MS, false);
 	mesh_leave(w.mesh, w.now);
 	n = w.streams;
-	mesh_failed(w.mesh, w.now, w.stream_id - 1, "refused");
+	mesh_failed(w.mesh, w.now, w.stream_id - 1, 0, "refused");
 	run_for(9 * US_PER_S, false);
 	assert_true(mesh_finished(w.mesh));
 	assert_int_equal(w.streams, n);

@@ -121,7 +121,7 @@ test_no_answer_no_join(void **state)
 	(void)state;
 	ask();
 	run_for(US_PER_S, false);
-	mesh_failed(w.mesh, w.now, question(0)->id, "connection refused");
+	mesh_failed(w.mesh, w.now, question(0)->id, 0, "connection refused");
 	assert_int_equal(w.streams, 0);
 	assert_false(is_behind_nat());
 	run_for(60 * US_PER_S, false);
@@ -273,7 +273,7 @@ test_a_question_that_fails_is_repeated(void **state)
 	be_open();
 	net("192.0.2.9", "");
 	live_for(SETTLE);
-	mesh_failed(w.mesh, w.now, question(0)->id, "timeout");
+	mesh_failed(w.mesh, w.now, question(0)->id, 0, "timeout");
 	assert_in_range(next_question(), 2 * SETTLE, 30 * US_PER_S);
 	assert_false(is_behind_nat());
 }

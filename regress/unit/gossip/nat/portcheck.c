@@ -5,6 +5,8 @@
  */
 #include "regress/unit/rig/mesh.h"
 
+#include <errno.h>
+
 #include <jansson.h>
 
 #include "wesher/command/cli/cli_int.h"
@@ -304,21 +306,23 @@ static void
 test_causes(void **state)
 {
 	static const struct {
-		const char *why, *state, *says;
-	} causes[] = {{"Connection refused", "closed", "start wesher on host9"},
-	    {"No route to host", "closed", "no route to host9"},
-	    {"Network is unreachable", "closed", "no route to host9"},
-	    {"Connection reset by peer", "open", "another cluster key"},
-	    {"closed without an answer (has it another --cluster-key?)", "open",
+		int error;
+		const char *state, *says;
+	} causes[] = {{ECONNREFUSED, "closed", "start wesher on host9"},
+	    {EHOSTUNREACH, "closed", "no route to host9"},
+	    {ENETUNREACH, "closed", "no route to host9"},
+	    {ECONNRESET, "open", "another cluster key"},
+	    {EPIPE, "open",
 		"host9 does not answer: it has another cluster key"},
-	    {"out of memory", "unknown", "out of memory"}};
+	    {ENOMEM, "unknown", "in other words"}};
 	unsigned i;
 
 	(void)state;
 	up_with_two();
 	for (i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
 		ask_stranger();
-		mesh_failed(w.mesh, w.now, c.stream, causes[i].why);
+		mesh_failed(
+		    w.mesh, w.now, c.stream, causes[i].error, "in other words");
 		run_for(4 * US_PER_S, true);
 		assert_int_equal(c.results, i + 1);
 		is("tcp", "host", causes[i].state, causes[i].says);
@@ -476,7 +480,7 @@ test_reach_is_not_disturbed(void **state)
 	answers_udp(c.question, 0);
 	answers_udp(c.ping, -1);
 	calls_tcp(c.question);
-	mesh_failed(w.mesh, w.now, c.stream, "late");
+	mesh_failed(w.mesh, w.now, c.stream, 0, "late");
 	run_for(US_PER_S, true);
 	assert_int_equal(c.results, 1);
 	assert_memory_equal(&w.mesh->nat.detect, &before, sizeof(before));
@@ -518,7 +522,7 @@ test_member(void **state)
 	run_for(3 * US_PER_S, true);
 	counted(w.wall - 1000, 0);
 	run_for(US_PER_S, true);
-	is("udp", "tunnel", "closed", "no handshake; `wesher doctor`");
+	is("udp", "tunnel", "unknown", "no handshake");
 	assert_true(begin_check("self") != 0);
 	run_for(4 * US_PER_S, true);
 	note_is("that is this host");

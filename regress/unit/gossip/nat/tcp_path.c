@@ -225,7 +225,7 @@ test_failures(void **state)
 		fallback.refuses = i == 3;
 		if (i == 0)
 			mesh_failed(
-			    w.mesh, w.now, fallback.request.id, "reset");
+			    w.mesh, w.now, fallback.request.id, 0, "reset");
 		else if (i == 1)
 			mesh_reply(w.mesh, w.now, fallback.request.id, MSG_USER,
 			    (const uint8_t *)"wt", 2);

@@ -217,7 +217,7 @@ own_exchanges(void **state)
 	rig_answer(r, 1, &b);
 	assert_int_equal(c()->started_failed, 1);
 	id = swim_join(r->s, r->now, &to, 0);
-	swim_stream_failed(r->s, r->now, id, "connection refused");
+	swim_stream_failed(r->s, r->now, id, 0, "connection refused");
 	assert_int_equal(c()->started_failed, 2);
 	id = swim_join(r->s, r->now, &to, 0);
 	swim_stream_reply(r->s, r->now, id, MSG_PUSHPULL, bad, sizeof(bad));
@@ -229,8 +229,8 @@ own_exchanges(void **state)
 	rig_answer(r, r->nstreams - 1, &b);
 	assert_int_equal(c()->started_ok, 2);
 	rig_exchange(r, &to);
-	swim_stream_failed(
-	    r->s, r->now, r->streams[r->nstreams - 1].id, "connection refused");
+	swim_stream_failed(r->s, r->now, r->streams[r->nstreams - 1].id, 0,
+	    "connection refused");
 	assert_int_equal(c()->started_failed, 4);
 }
 
@@ -244,7 +244,7 @@ a_failed_ping_is_no_exchange(void **state)
 	rig_run(r, swim_wan.probe_timeout + 1);
 	assert_int_equal(r->nstreams, 1);
 	swim_stream_failed(
-	    r->s, r->now, r->streams[0].id, "connection refused");
+	    r->s, r->now, r->streams[0].id, 0, "connection refused");
 	assert_int_equal(c()->tcp_pings, 1);
 	assert_int_equal(c()->started_failed, 0);
 	assert_int_equal(c()->out.n[MSG_PING], 2);

@@ -678,7 +678,7 @@ failures_are_reported(void **state)
 	ssize_t n;
 
 	(void)state;
-	swim_stream_failed(r->s, r->now, id, "connection refused");
+	swim_stream_failed(r->s, r->now, id, 0, "connection refused");
 	assert_int_equal(r->njoins, 1);
 	assert_false(r->join.ok);
 	assert_string_equal(r->join.why, "connection refused");
@@ -694,7 +694,7 @@ failures_are_reported(void **state)
 	assert_int_equal(r->njoins, 4);
 	assert_false(r->join.ok);
 	/* Another end of the same stream is ignored. */
-	swim_stream_failed(r->s, r->now, id, "again");
+	swim_stream_failed(r->s, r->now, id, 0, "again");
 	assert_int_equal(r->njoins, 4);
 }
 
@@ -980,7 +980,7 @@ portions_outlast_a_busy_member(void **state)
 		assert_int_equal(r->nstreams, 1);
 		if (looks % 3 == 0) {
 			swim_stream_failed(
-			    r->s, r->now, r->streams[0].id, "timeout");
+			    r->s, r->now, r->streams[0].id, 0, "timeout");
 			continue;
 		}
 		state_add(&b, "joiner", "10.5.0.1", 9, MSG_S_ALIVE, "O");
