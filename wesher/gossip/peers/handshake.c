@@ -70,13 +70,13 @@ next_step_delay(const struct peers *ps, const struct peer *p)
 {
 	int64_t spread = 0;
 
-	if (p->hs.passive ? p->hs.announced
-			  : p->have.is_go && !news_is_direct(p))
+	if (peer_is_passive(p) ? p->hs.announced
+			       : p->have.is_go && !news_is_direct(p))
 		return TURN_TIMEOUT + jitter(ps, TURN_JITTER);
 	/* All members hear of a new member at the same time. */
 	if (ps->n > LARGE_MESH_THRESHOLD)
 		spread = jitter(ps, (int64_t)ps->n * SPREAD_PER_PEER);
-	if (!p->hs.passive)
+	if (!peer_is_passive(p))
 		return spread;
 	return spread + (peer_goes_first(ps, p) ? 2 : 1) * ANNOUNCE_DELAY;
 }
@@ -120,7 +120,7 @@ keeps_endpoint(const struct peer *p)
 static void
 become_initiator(struct peers *ps, struct peer *p)
 {
-	p->hs.will_initiate = true;
+	(void)tunnel_transition(p, ON_OWN_TURN, "the member is ready");
 	/* WireGuard drops an initiation within 20 ms of the last one. */
 	peer_schedule(ps, p, &p->hs.step_at,
 	    ps->now + (p->hs.was_saved ? ANNOUNCE_DELAY : 0));
@@ -149,7 +149,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 {
 	struct handshake *h = &p->hs;
 
-	if (!p->wanted || path_is_active(p->path)) {
+	if (!p->wanted || path_is_active(p)) {
 		handshake_cancel(p);
 		return;
 	}
@@ -163,7 +163,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 		handshake_restart(p, news);
 		return;
 	}
-	if (h->passive && news == PEERS_DIRECT) {
+	if (peer_is_passive(p) && news == PEERS_DIRECT) {
 		on_peer_ready(ps, p);
 		return;
 	}
@@ -195,7 +195,7 @@ handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 		p->hs.check_at = NEVER;
 	else if (fresh)
 		p->hs.check = CHECK_SEND;
-	if (p->hs.passive && p->hs.will_initiate) {
+	if (p->state == PATH_INITIATING) {
 		become_initiator(ps, p);
 		return;
 	}
@@ -209,8 +209,10 @@ void
 handshake_restart(struct peer *p, enum peers_news news)
 {
 	p->hs.news = news;
-	p->hs.passive = news != PEERS_DIRECT && p->m->has_ext;
-	p->hs.retrigger = p->hs.will_initiate = false;
+	(void)tunnel_transition(p,
+	    news != PEERS_DIRECT && p->m->has_ext ? ON_THEIR_TURN : ON_ADDRESS,
+	    "it needs a new session");
+	p->hs.retrigger = false;
 	p->hs.step_at = NEVER;
 }
 
@@ -219,8 +221,8 @@ handshake_cancel(struct peer *p)
 {
 	p->hs.step_at = p->hs.check_at = p->hs.path_search_at =
 	    p->hs.return_check_at = NEVER;
-	p->hs.passive = p->hs.announced = p->hs.will_initiate =
-	    p->hs.was_saved = false;
+	p->hs.announced = p->hs.was_saved = false;
+	(void)tunnel_transition(p, ON_ADDRESS, "the wait is given up");
 }
 
 static void
@@ -256,18 +258,18 @@ on_passive_timeout(struct peers *ps, struct peer *p)
 		h->step_at = NEVER; /* handshake_applied() continues */
 		return;
 	}
-	if (!h->announced && !h->will_initiate) {
+	if (!h->announced && p->state == PATH_PASSIVE) {
 		h->announced = true;
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
 		h->step_at = ps->now + next_step_delay(ps, p);
 		return;
 	}
-	if ((ps->cfg.adopted || !h->will_initiate) &&
+	if ((ps->cfg.adopted || p->state == PATH_PASSIVE) &&
 	    !peer_stats_fresh(ps, since)) {
 		h->stats_at = h->step_at = peer_stats_due(ps);
 		return;
 	}
-	if (p->handshake == 0 && !h->will_initiate &&
+	if (p->handshake == 0 && p->state == PATH_PASSIVE &&
 	    p->live.received_at > h->sent_at) {
 		/* A handshake is under way on a slow path. */
 		h->sent_at = ps->now;
@@ -275,9 +277,10 @@ on_passive_timeout(struct peers *ps, struct peer *p)
 		return;
 	}
 	/* A member of 1.0 ends a saved tunnel's session, and then announces itself. */
-	if (p->handshake == 0 || (h->was_saved && h->will_initiate))
+	if (p->handshake == 0 || (h->was_saved && p->state == PATH_INITIATING))
 		p->req.reset = true;
-	h->passive = h->will_initiate = h->was_saved = false;
+	(void)tunnel_transition(p, ON_ADDRESS, "the wait has ended");
+	h->was_saved = false;
 	h->step_at = NEVER;
 	peer_enqueue(ps, p);
 }
@@ -289,7 +292,7 @@ run_next_step(struct peers *ps, struct peer *p)
 
 	if (!p->applied) {
 		h->step_at = NEVER;
-	} else if (h->passive) {
+	} else if (peer_is_passive(p)) {
 		on_passive_timeout(ps, p);
 	} else if (h->retrigger) {
 		h->retrigger = false;

@@ -118,7 +118,7 @@ may_accept_announcement(
 		return false;
 	if (p->have.supports_paths && want.supports_paths &&
 	    ipaddr_eq(&want.addr, &p->have.addr) &&
-	    (path_is_active(p->path) || want.behind_nat))
+	    (path_is_active(p) || want.behind_nat))
 		return true;
 	return h->has_counters &&
 	       (ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||

@@ -160,7 +160,7 @@ take_reading(struct peers *ps, struct peer *p, const struct priv_stat *s)
 	p->has_psk = s->flags & PRIV_STAT_PSK;
 	p->handshake = s->handshake;
 	tunnel_events_stat(ps, p);
-	if (p->m != NULL && !path_is_active(p->path) && was.ip.len != 0 &&
+	if (p->m != NULL && !path_is_active(p) && was.ip.len != 0 &&
 	    ipport_cmp(&was, &p->endpoint) != 0)
 		ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 }

@@ -70,7 +70,7 @@ down_since(const struct peer *p)
 {
 	if (p->why == PEER_OK && peers_connected(p->m))
 		return NEVER;
-	if (p->why == PEER_OK && path_is_active(p->path))
+	if (p->why == PEER_OK && path_is_active(p))
 		return p->path->lost_at;
 	return MAX(p->ev.lost_at, p->m->since);
 }

@@ -58,11 +58,12 @@ path_rtt(const struct peer *p)
 }
 
 int64_t
-path_timeout(const struct path *t, int64_t rtt, unsigned trips)
+path_timeout(const struct peer *p, int64_t rtt, unsigned trips)
 {
+	const struct path *t = p->path;
 	/* A punch has just measured the round trip. It must end before the other
 	 * end's turn, or their initiations may cross. */
-	const unsigned failures = t->state == PATH_PUNCHING && t->punch.answered
+	const unsigned failures = p->state == PATH_PUNCHING && t->punch.answered
 				      ? 0
 				      : t->failed_searches;
 	/* The last round trip may be that of a much shorter path. */
@@ -102,11 +103,13 @@ path_restore_endpoint(struct peers *ps, struct peer *p)
 }
 
 void
-path_enter(struct peers *ps, struct peer *p, enum path_state state)
+path_event(
+    struct peers *ps, struct peer *p, enum path_event event, const char *why)
 {
 	struct path *t = p->path;
 
-	t->state = state;
+	if (!tunnel_transition(p, event, why))
+		return;
 	t->steps = 0;
 	t->ping_wait = 0;
 	t->needs_counters = t->waits_for_keepalive = false;
@@ -122,7 +125,7 @@ path_schedule(struct peers *ps, struct peer *p, int64_t wait)
 
 	t->needs_counters =
 	    wait > PEER_SETUP_DELAY &&
-	    (t->type == PEERS_PATH_NONE || t->state == PATH_CHECKING);
+	    (t->type == PEERS_PATH_NONE || p->state == PATH_CHECKING);
 	t->counters_due = wait == NEVER ? NEVER : ps->now + wait;
 	peer_schedule(ps, p, &t->step_at, t->counters_due);
 }
@@ -133,7 +136,7 @@ path_tick(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 
 	/* While a request is unanswered, path_applied() continues later. */
-	if (!path_is_active(t) || !p->applied || t->endpoint_pending)
+	if (!path_is_active(p) || !p->applied || t->endpoint_pending)
 		return;
 	path_relay_tick(ps, p);
 	path_punch_tick(ps, p);
@@ -151,7 +154,7 @@ path_deadline(const struct peer *p)
 {
 	const struct path *t = p->path;
 
-	if (!path_is_active(t) || !p->applied || t->endpoint_pending)
+	if (!path_is_active(p) || !p->applied || t->endpoint_pending)
 		return NEVER;
 	return earlier(earlier(t->step_at, t->race_at),
 	    earlier(t->relay.renew_at, t->punch.timed_punch_at));
@@ -180,7 +183,7 @@ path_refused(struct peers *ps, struct peer *p, int error)
 {
 	struct path *t = p->path;
 
-	if (!path_is_active(t))
+	if (!path_is_active(p))
 		return false;
 	p->req.renew = t->endpoint_pending; /* for the next attempt */
 	if (t->endpoint.ip.len == 0 ||
@@ -206,7 +209,7 @@ paths_skip_backoff(struct peers *ps)
 }
 
 void
-path_up(struct peers *ps, struct peer *p)
+path_up(struct peers *ps, struct peer *p, const char *why)
 {
 	struct path *t = p->path;
 
@@ -224,7 +227,7 @@ path_up(struct peers *ps, struct peer *p)
 	if (t->type == PEERS_PATH_NONE && !p->want.behind_nat)
 		paths_skip_backoff(ps);
 	path_tcp_cancel_race(ps, p);
-	path_enter(ps, p, PATH_UP);
+	path_event(ps, p, ON_PROOF, why);
 	path_watch_up(ps, p);
 }
 
@@ -234,7 +237,7 @@ path_traffic_received(struct peers *ps, struct peer *p)
 	if (p->path->needs_ping_reply)
 		path_send_ping(ps, p, 0);
 	else
-		path_up(ps, p);
+		path_up(ps, p, "packets have arrived");
 }
 
 void
@@ -243,28 +246,28 @@ path_switch(struct peers *ps, struct peer *p, const struct ipport *to)
 	p->path->candidates.switch_to = *to;
 	if (p->path->punch.offer_at <= ps->now)
 		path_punch_postpone(ps, p);
-	path_enter(ps, p, PATH_SETTLING);
+	path_event(ps, p, ON_BETTER_ENDPOINT, "a better endpoint may work");
 }
 
 void
-path_verify(struct peers *ps, struct peer *p)
+path_verify(struct peers *ps, struct peer *p, const char *why)
 {
-	if (p->path->type == PEERS_PATH_NONE || p->path->state == PATH_CHECKING)
+	if (p->path->type == PEERS_PATH_NONE || p->state == PATH_CHECKING)
 		return;
 	path_restore_endpoint(ps, p);
-	path_enter(ps, p, PATH_CHECKING);
+	path_event(ps, p, ON_DOUBT, why);
 	path_watch_new_baseline(ps, p);
 }
 
 void
 path_extend_check_timeout(struct peer *p, enum path_state was)
 {
-	if (p->path->state == PATH_CHECKING && was != PATH_CHECKING)
+	if (p->state == PATH_CHECKING && was != PATH_CHECKING)
 		p->path->waits_for_keepalive = !p->path->pings_pass;
 }
 
 void
-path_lost(struct peers *ps, struct peer *p)
+path_lost(struct peers *ps, struct peer *p, const char *why)
 {
 	if (p->path->type != PEERS_PATH_NONE) {
 		path_set_type(ps, p, PEERS_PATH_NONE);
@@ -272,7 +275,7 @@ path_lost(struct peers *ps, struct peer *p)
 	}
 	p->path->failed_searches = 0;
 	p->path->search_at = ps->now;
-	path_enter(ps, p, PATH_WAITING);
+	path_event(ps, p, ON_LOSS, why);
 }
 
 void
@@ -280,11 +283,10 @@ path_skip_backoff(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
-	if (t->state == PATH_WAITING && t->failed_searches > 0 &&
+	if (p->state == PATH_WAITING && t->failed_searches > 0 &&
 	    t->yields == 0)
 		t->search_at = ps->now;
-	if (t->state == PATH_WAITING || t->state == PATH_UP)
-		path_enter(ps, p, t->state);
+	path_event(ps, p, ON_HURRY, "");
 }
 
 void
@@ -298,10 +300,9 @@ path_yield(struct peers *ps, struct peer *p)
 		return;
 	t->yields += t->type == PEERS_PATH_NONE;
 	t->search_at = ps->now + YIELD_TIMEOUT;
-	if (t->state != PATH_WAITING && t->state != PATH_REQUESTING &&
-	    t->state != PATH_OFFERING && t->state != PATH_GREETING)
-		return;
-	path_enter(ps, p, t->type == PEERS_PATH_NONE ? PATH_WAITING : PATH_UP);
+	path_event(ps, p,
+	    t->type == PEERS_PATH_NONE ? ON_THEIR_SEARCH : ON_THEIR_TRIAL,
+	    "the member is searching");
 }
 
 /* How long this host waits before its first path search, so that the member can
@@ -323,8 +324,8 @@ path_restart(struct peers *ps, struct peer *p, bool goes_first)
 {
 	struct path *t = p->path;
 
-	t->has_old_endpoint |= path_is_active(t) && t->endpoint.ip.len != 0;
-	path_lost(ps, p);
+	t->has_old_endpoint |= path_is_active(p) && t->endpoint.ip.len != 0;
+	path_lost(ps, p, "it has no session");
 	t->endpoint = t->good_endpoint = (struct ipport){.port = 0};
 	t->tag = 0;
 	t->yields = 0;
@@ -345,7 +346,7 @@ path_start(struct peers *ps, struct peer *p, bool goes_first)
 {
 	struct path *t = path_get_or_alloc(p);
 
-	if (t == NULL || t->state != PATH_OFF)
+	if (t == NULL || path_is_active(p))
 		return t != NULL;
 	handshake_cancel(p);
 	t->lost_at = ps->now;
@@ -360,7 +361,7 @@ path_start(struct peers *ps, struct peer *p, bool goes_first)
 		t->endpoint = t->good_endpoint = p->have.endpoint;
 	if (p->applied && p->has_stat && p->handshake != 0)
 		t->type = PEERS_PATH_DIRECT;
-	path_enter(ps, p, PATH_CHECKING);
+	path_event(ps, p, ON_DOUBT, "the tunnel may work already");
 	path_watch_new_baseline(ps, p);
 	t->needs_counters = true;
 	t->counters_due = ps->now;
@@ -370,9 +371,8 @@ path_start(struct peers *ps, struct peer *p, bool goes_first)
 void
 path_stop(struct peer *p)
 {
-	if (!path_is_active(p->path))
+	if (!tunnel_transition(p, ON_STOP, "no path needs to be searched"))
 		return;
-	p->path->state = p->path->logged_state = PATH_OFF;
 	p->path->type = PEERS_PATH_NONE;
 	p->path->endpoint_pending = p->path->reset_pending = p->req.renew =
 	    false;
@@ -385,7 +385,7 @@ path_bypasses_announced_addr(const struct peer *p)
 {
 	const struct path *t = p->path;
 
-	return path_is_active(t) && t->type != PEERS_PATH_NONE &&
+	return path_is_active(p) && t->type != PEERS_PATH_NONE &&
 	       !(path_is_direct(t) &&
 		   ipaddr_eq(&t->good_endpoint.ip, &p->want.endpoint.ip));
 }
@@ -461,7 +461,7 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 	if (p->want.relays &&
 	    (news == PEERS_DIRECT || news == PEERS_JOIN_REQUEST))
 		path_relay_restarted(ps, p);
-	if (!path_is_active(p->path)) {
+	if (!path_is_active(p)) {
 		if (path_is_needed(ps, p))
 			(void)path_start(ps, p, news == PEERS_JOIN_REPLY);
 		return;
@@ -472,11 +472,11 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 		/* The member has created its interface again, but may already
 		 * have started a new session. */
 		p->path->session_is_stale = true;
-		path_verify(ps, p);
+		path_verify(ps, p, "the member has a new interface");
 		path_skip_backoff(ps, p);
 	} else if (ipport_cmp(&p->want.endpoint, &old->want.endpoint) != 0) {
 		path_punch_reset(ps, p);
-		path_verify(ps, p);
+		path_verify(ps, p, "the member has a new address");
 		path_skip_backoff(ps, p);
 	}
 }
@@ -499,6 +499,6 @@ paths_tick(struct peers *ps)
 	ps->paths.skip_backoff_at = NEVER;
 	ps->paths.skipped_backoff_at = ps->now;
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_active(p->path) && p->path->state == PATH_WAITING)
+		if (p->state == PATH_WAITING)
 			path_skip_backoff(ps, p);
 }

@@ -418,7 +418,7 @@ peers_candidates(
 
 	if (p == NULL || !p->wanted)
 		return 0;
-	if (!path_is_active(p->path)) {
+	if (!path_is_active(p)) {
 		out[0] = (struct peer_candidate){p->want.endpoint,
 		    PEERS_ORIGIN_ANNOUNCED,
 		    p->handshake != 0 ? PEERS_OUTCOME_IN_USE

@@ -20,14 +20,14 @@ path_self_moved(struct peers *ps, struct peer *p, bool move_is_certain)
 	if (t->good_endpoint.ip.len != 0)
 		(void)path_set_endpoint(ps, p, &t->good_endpoint, 0, 0);
 	if (!move_is_certain && !t->session_is_stale) {
-		path_verify(ps, p);
+		path_verify(ps, p, "this host may have moved");
 		return;
 	}
 	if (p->want.accepts_tcp)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 	path_candidates_clear_failures(&t->candidates);
 	path_punch_reset(ps, p);
-	path_lost(ps, p);
+	path_lost(ps, p, "this host has moved");
 	/* Received bytes prove nothing: they may still come by the former
 	 * uplink. */
 	t->needs_ping_reply = t->pings_pass;
@@ -65,17 +65,17 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 	ps->paths.outer = *outer;
 	TAILQ_FOREACH (p, &ps->all, all) {
 		peer_enqueue(ps, p); /* the keepalive may have changed */
-		if (!path_is_active(p->path))
+		if (!path_is_active(p))
 			continue;
 		path_punch_update(ps, p);
 		if (!changed || !p->want.behind_nat)
 			continue;
 		path_punch_reset(ps, p);
 		if (p->path->type == PEERS_PATH_NONE &&
-		    p->path->state > PATH_OFFERING)
-			path_lost(ps, p);
+		    p->state > PATH_OFFERING)
+			path_lost(ps, p, "this host has a new endpoint");
 		else if (lost && path_is_direct(p->path))
-			path_verify(ps, p);
+			path_verify(ps, p, "this host has a new endpoint");
 		else
 			path_skip_backoff(ps, p);
 	}
@@ -89,7 +89,7 @@ peers_woke(struct peers *ps, int64_t now)
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_active(p->path))
+		if (path_is_active(p))
 			p->path->session_is_stale = true;
 	peers_self_moved(ps, now, false);
 }
@@ -119,12 +119,11 @@ peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
 	    !ipaddr_is_private(&at->ip))
 		(void)path_start(ps, p, true);
 	/* A relay that has refused the TCP fallback knows this host from the join. */
-	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE &&
-	    (p->path->state == PATH_WAITING ||
-		p->path->state == PATH_GREETING ||
-		(p->path->state == PATH_CONNECTING && p->path->steps > 1 &&
+	if (path_is_active(p) && p->path->type == PEERS_PATH_NONE &&
+	    (p->state == PATH_WAITING || p->state == PATH_GREETING ||
+		(p->state == PATH_CONNECTING && p->path->steps > 1 &&
 		    !ipaddr_is_loopback(&p->path->endpoint.ip))))
-		path_lost(ps, p);
+		path_lost(ps, p, "a join has succeeded");
 	peer_enqueue(ps, p);
 	peer_send_requests(ps);
 }
@@ -139,11 +138,11 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 		return;
 	peer_enqueue(ps, p); /* the keepalive may have changed */
 	peer_send_requests(ps);
-	if (!path_is_active(p->path))
+	if (!path_is_active(p))
 		return;
-	if (p->path->state != PATH_CONNECTING)
+	if (p->state != PATH_CONNECTING)
 		path_tcp_cancel_race(ps, p);
-	if (p->path->state == PATH_GREETING && p->path->steps > 0)
+	if (p->state == PATH_GREETING && p->path->steps > 0)
 		path_schedule(ps, p, PEER_SETUP_DELAY);
 	else
 		path_skip_backoff(ps, p);
@@ -155,10 +154,10 @@ peers_member_silent(struct peers *ps, int64_t now, const struct member *m)
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p != NULL && path_is_active(p->path)) {
-		const enum path_state was = p->path->state;
+	if (p != NULL && path_is_active(p)) {
+		const enum path_state was = p->state;
 
-		path_verify(ps, p);
+		path_verify(ps, p, "a probe got no answer");
 		/* A firewall on the overlay may drop both probes and pings. */
 		path_extend_check_timeout(p, was);
 	}
@@ -184,9 +183,9 @@ is_direct_ipv6_tunnel(const struct peer *p)
 {
 	const struct path *t = p->path;
 
-	return path_is_active(t) && t->state == PATH_UP &&
-	       t->type == PEERS_PATH_DIRECT && t->good_endpoint.ip.len == 16 &&
-	       t->pings_pass && !p->want.behind_nat;
+	return p->state == PATH_UP && t->type == PEERS_PATH_DIRECT &&
+	       t->good_endpoint.ip.len == 16 && t->pings_pass &&
+	       !p->want.behind_nat;
 }
 
 void

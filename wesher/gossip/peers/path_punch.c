@@ -83,7 +83,7 @@ may_punch(
 static void
 punch_for_member(struct peers *ps, struct peer *p)
 {
-	if (p->path->state != PATH_DIALING && p->path->state != PATH_PUNCHING)
+	if (p->state != PATH_DIALING && p->state != PATH_PUNCHING)
 		path_candidates_select(ps, p, SELECT_ALL);
 	path_punch_selected(ps, p);
 }
@@ -209,7 +209,7 @@ path_punch_offer(struct peers *ps, struct peer *p)
 	k->next_forwarder++;
 	/* Wait longer after each offer, since the round-trip time may have been
 	 * measured on a much shorter path. */
-	return path_timeout(t, path_rtt(p), 1) + k->offers++ * OFFER_BACKOFF;
+	return path_timeout(p, path_rtt(p), 1) + k->offers++ * OFFER_BACKOFF;
 }
 
 /* Verify the tunnel if the other end says that it has lost the session. */
@@ -220,7 +220,7 @@ check_session_flag(
 	if (!(m->flags & PATH_F_NO_SESSION) || p->handshake == 0)
 		return;
 	p->path->session_is_stale = true;
-	path_verify(ps, p);
+	path_verify(ps, p, "the member has no session");
 }
 
 static void
@@ -234,7 +234,7 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 		return;
 	/* The offers have crossed: only the end with the greater key
 	 * answers. */
-	if (t->state == PATH_OFFERING && t->punch.offers > 0 &&
+	if (p->state == PATH_OFFERING && t->punch.offers > 0 &&
 	    peer_goes_first(ps, p))
 		return;
 	path_fill_message(ps, p, PATH_ANSWER, &answer);
@@ -246,13 +246,13 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 		path_punch_yield(ps, p);
 	/* Do not postpone the search during a relay request: the relay's notice
 	 * may make the member postpone its search too. */
-	if (t->state != PATH_REQUESTING)
+	if (p->state != PATH_REQUESTING)
 		path_yield(ps, p);
 	check_session_flag(ps, p, m);
 	/* This host's public address may have changed: ping, so that the peer
 	 * learns it. */
 	if (path_is_direct(t))
-		path_verify(ps, p);
+		path_verify(ps, p, "the member offers to punch");
 }
 
 static void
@@ -262,7 +262,7 @@ recv_answer(struct peers *ps, struct peer *p, const struct ipport *from,
 	struct path *t = p->path;
 	struct path_message sync;
 
-	if (t->state != PATH_OFFERING || m->nonce != t->nonce)
+	if (p->state != PATH_OFFERING || m->nonce != t->nonce)
 		return;
 	t->rtt = path_reply_rtt(ps, m);
 	t->punch.sync_delay = t->rtt / 2 + SYNC_MARGIN;
@@ -275,7 +275,7 @@ recv_answer(struct peers *ps, struct peer *p, const struct ipport *from,
 		sync.flags |= PATH_F_SECOND;
 	path_send_to_addr(ps, from, &sync);
 	path_punch_postpone(ps, p);
-	path_enter(ps, p, PATH_SYNCING);
+	path_event(ps, p, ON_ANSWER, "the offer is answered");
 }
 
 static void
@@ -297,10 +297,9 @@ recv_sync(struct peers *ps, struct peer *p, const struct path_message *m)
 		k->offer_at = MAX(k->offer_at + SECOND_TURN_DELAY,
 				  ps->now + PUNCH_BACKOFF_MIN) +
 			      ROLE_SWAP_DELAY;
-	if (k->is_second_turn && p->path->state == PATH_WAITING)
+	if (k->is_second_turn && p->state == PATH_WAITING)
 		p->path->search_at = k->offer_at;
-	if (p->path->state == PATH_WAITING || p->path->state == PATH_UP)
-		path_enter(ps, p, p->path->state);
+	path_event(ps, p, ON_HURRY, "");
 }
 
 void
@@ -349,7 +348,7 @@ path_punch_tick(struct peers *ps, struct peer *p)
 	if (k->timed_punch_at > ps->now)
 		return;
 	if (t->type == PEERS_PATH_NONE &&
-	    (t->state == PATH_CHECKING || t->state == PATH_UP)) {
+	    (p->state == PATH_CHECKING || p->state == PATH_UP)) {
 		k->timed_punch_at = ps->now + TIMED_PUNCH_DELAY;
 		return;
 	}
@@ -371,5 +370,5 @@ path_punch_tick(struct peers *ps, struct peer *p)
 		k->sync_delay = SECOND_TURN_DELAY;
 	}
 	if (t->type == PEERS_PATH_NONE)
-		path_enter(ps, p, PATH_SYNCING);
+		path_event(ps, p, ON_PUNCH_TIME, "the announced time has come");
 }

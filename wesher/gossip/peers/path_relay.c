@@ -18,8 +18,7 @@ static bool
 can_relay_for(const struct peer *q, const struct peer *p)
 {
 	return q != p && q->want.relays && peer_is_reachable(q) &&
-	       !(path_is_active(q->path) &&
-		   q->path->type == PEERS_PATH_RELAYED);
+	       !(path_is_active(q) && q->path->type == PEERS_PATH_RELAYED);
 }
 
 /* Returns the relay whose key is nearest to the XOR of both ends' keys (rank
@@ -103,8 +102,8 @@ verify_relay_tunnel(struct peers *ps, struct peer *relay)
 {
 	if (relay == NULL || relay->m == NULL)
 		return;
-	if (path_is_active(relay->path))
-		path_verify(ps, relay);
+	if (path_is_active(relay))
+		path_verify(ps, relay, "it does not answer as a relay");
 	else
 		peers_member_reached_indirectly(ps, ps->now, relay->m);
 }
@@ -129,7 +128,7 @@ path_relay_request(struct peers *ps, struct peer *p)
 	memcpy(r->asked_key, relay->want.key, WG_KEY_LEN);
 	r->asked_second &= t->steps > 0;
 	send_request(ps, p, relay, 0);
-	return path_timeout(t, path_rtt(relay), 1);
+	return path_timeout(p, path_rtt(relay), 1);
 }
 
 int64_t
@@ -142,11 +141,11 @@ path_relay_try_port(struct peers *ps, struct peer *p)
 
 	/* Initiations that cross both fail, so the end that asked second waits. */
 	if (t->steps == 0 && waits)
-		return path_timeout(t, rtt, 2);
+		return path_timeout(p, rtt, 2);
 	if (t->steps >= (session || waits ? PORT_TRIALS_MAX : 1))
 		return 0;
 	return path_set_endpoint(ps, p, &t->relay.port.at, 0,
-	    path_timeout(t, MAX(rtt, path_rtt(p)), 2 - session));
+	    path_timeout(p, MAX(rtt, path_rtt(p)), 2 - session));
 }
 
 int64_t
@@ -163,10 +162,10 @@ path_relay_pause(struct peers *ps, struct peer *p)
 	/* The pause lasts until the other end's last packet has reached the
 	 * relay. */
 	m.number =
-	    (uint16_t)(path_timeout(t, path_rtt(p) + 2 * path_rtt(relay), 1) /
+	    (uint16_t)(path_timeout(p, path_rtt(p) + 2 * path_rtt(relay), 1) /
 		       US_PER_MS);
 	path_send(ps, relay, &m);
-	return path_timeout(t, path_rtt(relay), 1);
+	return path_timeout(p, path_rtt(relay), 1);
 }
 
 /* Get the endpoint of a port at the relay. It is reached like the relay's own
@@ -175,14 +174,13 @@ static bool
 relay_endpoint(const struct peers *ps, const struct peer *relay, uint16_t port,
     struct ipport *at)
 {
-	if ((!path_is_active(relay->path) ||
-		(relay->path->race_at == NEVER &&
-		    !path_is_direct(relay->path))) &&
+	if ((!path_is_active(relay) || (relay->path->race_at == NEVER &&
+					   !path_is_direct(relay->path))) &&
 	    ps->cfg.ops->tcp_endpoint(ps->cfg.arg, relay->m, port, at))
 		return true;
 	path_gossip_addr(relay, at);
 	/* WireGuard may have roamed to the relay's other family. */
-	if (!path_is_active(relay->path) && peers_connected(relay->m) &&
+	if (!path_is_active(relay) && peers_connected(relay->m) &&
 	    relay->endpoint.ip.len != at->ip.len)
 		at->ip = relay->endpoint.ip;
 	at->port = port;
@@ -210,7 +208,7 @@ recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
 {
 	struct path_relay *r = &p->path->relay;
 
-	if (p->path->state != PATH_REQUESTING || p->path->steps == 0 ||
+	if (p->state != PATH_REQUESTING || p->path->steps == 0 ||
 	    memcmp(r->asked_key, relay->want.key, WG_KEY_LEN) != 0)
 		return;
 	/* The relay may not have its own tunnel to a new member yet: ask again. */
@@ -220,7 +218,8 @@ recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
 	r->ntried++;
 	r->rtt = rtt;
 	r->refused = !use_relay_port(ps, p, relay, port);
-	path_enter(ps, p, r->refused ? PATH_REQUESTING : PATH_RELAYING);
+	path_event(ps, p, r->refused ? ON_RELAY_REFUSAL : ON_RELAY_PORT,
+	    "the relay has answered");
 }
 
 static void
@@ -228,7 +227,7 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
     const struct ipport *from, const struct path_message *m)
 {
 	const uint16_t port = m->number;
-	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
+	const enum path_state was = p->state;
 	struct ipport at;
 	struct path *t;
 
@@ -238,7 +237,7 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	t = p->path;
 	path_extend_check_timeout(p, was);
 	/* This end's own request came first, and its port is being tried. */
-	if (t->state == PATH_RELAYING &&
+	if (p->state == PATH_RELAYING &&
 	    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) == 0)
 		return;
 	t->relay.noticed.at = at;
@@ -249,7 +248,7 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	    (m->flags & PATH_F_RENEW) &&
 	    ipaddr_eq(&from->ip, &relay->want.addr) &&
 	    path_relay_of(ps, p) == relay)
-		path_lost(ps, p);
+		path_lost(ps, p, "its relay names a new port");
 	/* A renewal only repeats the port in case the first notice was lost, so
 	 * it needs no punch. */
 	if (m->flags & PATH_F_RENEW)
@@ -261,7 +260,7 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 		ps->cfg.ops->punch(ps->cfg.arg, &at);
 	/* Leave the search to the member, unless both ends have asked the same
 	 * relay at once and this host has the smaller key. */
-	if (t->state != PATH_REQUESTING || t->steps == 0 ||
+	if (p->state != PATH_REQUESTING || t->steps == 0 ||
 	    !peer_goes_first(ps, p) ||
 	    memcmp(t->relay.asked_key, relay->want.key, WG_KEY_LEN) != 0)
 		path_yield(ps, p);
@@ -282,12 +281,12 @@ path_relay_recv(struct peers *ps, const struct peer *relay,
 		recv_notice(ps, p, relay, from, m);
 		peer_enqueue(ps, p);
 	}
-	if (!path_is_active(p->path) || m->nonce != p->path->nonce)
+	if (!path_is_active(p) || m->nonce != p->path->nonce)
 		return;
 	if (m->kind == PATH_RELAY_REPLY)
 		recv_reply(ps, p, relay, m->number, path_reply_rtt(ps, m));
-	else if (m->kind == PATH_RELAY_PAUSED && p->path->state == PATH_PAUSING)
-		path_enter(ps, p, PATH_SWITCHING);
+	else if (m->kind == PATH_RELAY_PAUSED)
+		path_event(ps, p, ON_RELAY_PAUSED, "the relay pauses");
 }
 
 void
@@ -298,8 +297,7 @@ peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
 	struct peer *p = to->udata;
 
 	ps->now = now;
-	if (relay != NULL && !relay->want.supports_paths &&
-	    path_is_active(p->path))
+	if (relay != NULL && !relay->want.supports_paths && path_is_active(p))
 		recv_reply(ps, p, relay, port, path_rtt(relay));
 }
 
@@ -343,10 +341,9 @@ path_relay_restarted(struct peers *ps, const struct peer *relay)
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_active(p->path) &&
-		    p->path->type == PEERS_PATH_RELAYED &&
+		if (path_is_active(p) && p->path->type == PEERS_PATH_RELAYED &&
 		    path_relay_of(ps, p) == relay)
-			path_verify(ps, p);
+			path_verify(ps, p, "its relay has restarted");
 }
 
 void
@@ -365,5 +362,5 @@ path_relay_tick(struct peers *ps, struct peer *p)
 	    relay->m->state < MEMBER_DEAD)
 		send_request(ps, p, relay, PATH_F_RENEW);
 	else
-		path_verify(ps, p);
+		path_verify(ps, p, "its relay is gone");
 }

@@ -49,7 +49,7 @@ path_gossip_addr(const struct peer *p, struct ipport *at)
 	unsigned n;
 
 	*at = (struct ipport){p->want.endpoint.ip, p->m->at.port};
-	if (!path_is_active(t))
+	if (!path_is_active(p))
 		return;
 	if (path_is_direct(t))
 		at->ip = t->good_endpoint.ip;
@@ -190,7 +190,7 @@ path_send_ping(struct peers *ps, struct peer *p, uint16_t tag)
 	/* The other end's kernel answers a trigger, even if its daemon is not
 	 * running. */
 	if (!path_can_ping(ps, p) ||
-	    (p->path->state == PATH_CHECKING && p->path->steps > 0))
+	    (p->state == PATH_CHECKING && p->path->steps > 0))
 		ps->cfg.ops->trigger(ps->cfg.arg, &p->want.addr);
 	if (!path_can_ping(ps, p))
 		return;
@@ -207,7 +207,7 @@ path_send_ping(struct peers *ps, struct peer *p, uint16_t tag)
 static bool
 is_peer_testing_candidate(const struct peer *p, const struct path_message *ping)
 {
-	const enum path_state s = p->path->state;
+	const enum path_state s = p->state;
 
 	return ping->number != 0 && path_uses_relay_or_tcp(p) &&
 	       (s == PATH_UP || s == PATH_OFFERING);
@@ -226,7 +226,7 @@ recv_ping(struct peers *ps, struct peer *p, const struct path_message *m)
 	path_send_to_addr(ps, &at, &reply);
 	if (m->flags & PATH_F_OBSERVE)
 		p->path->watch.reported.port = 0;
-	if (!path_is_searching(p->path) && !is_peer_testing_candidate(p, m))
+	if (!path_is_searching(p) && !is_peer_testing_candidate(p, m))
 		return;
 	/* If both ends need a ping reply, they must not answer pings with
 	 * pings. */
@@ -234,7 +234,7 @@ recv_ping(struct peers *ps, struct peer *p, const struct path_message *m)
 		return;
 	/* WireGuard has roamed to the source of the ping, so the tunnel works.
 	 * The member is searching, so let it punch first. */
-	path_up(ps, p);
+	path_up(ps, p, "a ping has arrived");
 	path_punch_yield(ps, p);
 }
 
@@ -253,16 +253,16 @@ recv_ping_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 	t->rtt = path_reply_rtt(ps, m);
 	if (t->type == PEERS_PATH_NONE && !path_has_session(ps, p))
 		t->rtt = t->rtt / 2 + 1;
-	if (path_is_searching(t) || t->state == PATH_SWITCHING) {
-		if (c == NULL && t->state == PATH_SWITCHING)
+	if (path_is_searching(p) || p->state == PATH_SWITCHING) {
+		if (c == NULL && p->state == PATH_SWITCHING)
 			return;
 		/* The search may have gone on to a different endpoint. */
 		if (c != NULL && ipport_cmp(&c->at, &t->endpoint) != 0)
 			(void)path_set_endpoint(ps, p, &c->at, 0, 0);
-		path_up(ps, p);
-	} else if (c != NULL && t->state == PATH_SETTLING) {
+		path_up(ps, p, "a ping was answered");
+	} else if (c != NULL && p->state == PATH_SETTLING) {
 		t->confirmed |= c->tag == t->tag;
-	} else if (c != NULL && t->state < PATH_FAILED &&
+	} else if (c != NULL && p->state < PATH_FAILED &&
 		   path_uses_relay_or_tcp(p)) {
 		path_switch(ps, p, &c->at);
 	}
@@ -296,7 +296,7 @@ static void
 handle_message(struct peers *ps, struct peer *p, const struct ipport *from,
     const struct path_message *m)
 {
-	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
+	const enum path_state was = p->state;
 
 	if (m->kind >= PATH_RELAY_REQUEST) {
 		path_relay_recv(ps, p, from, m);
@@ -313,7 +313,7 @@ handle_message(struct peers *ps, struct peer *p, const struct ipport *from,
 	 */
 	if (m->kind == PATH_ECHO || m->kind == PATH_OFFER
 		? !path_start(ps, p, false)
-		: !path_is_active(p->path))
+		: !path_is_active(p))
 		return;
 	if (m->kind != PATH_SYNC) {
 		p->path->candidates.listed = m->endpoints;

@@ -1,11 +1,9 @@
 /*
- * What a path does in each of its states, and which state follows. path.c has
- * the events that interrupt this order.
+ * What a path does in each of its states. tunnel_state.c has their order.
  *
  * A step is called when its state begins, and again after the time that it
  * returns. It returns 0 when the state has nothing more to do.
  */
-#include "common/log.h"
 #include "wesher/gossip/peers/peers_int.h"
 
 /* With a session, each candidate is the endpoint for this long. */
@@ -30,7 +28,7 @@ step_up(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 
 	if (t->session_is_stale && t->type != PEERS_PATH_NONE) {
-		path_verify(ps, p);
+		path_verify(ps, p, "the session may be lost");
 		return 0;
 	}
 	/* Only a publicly reachable member can report this host's public
@@ -42,7 +40,7 @@ step_up(struct peers *ps, struct peer *p)
 			ps->cfg.ops->announce(ps->cfg.arg, p->m);
 		else if (t->steps > 0)
 			path_send_ping(ps, p, 0);
-		return path_timeout(t, path_rtt(p), 1);
+		return path_timeout(p, path_rtt(p), 1);
 	}
 	if (!path_uses_relay_or_tcp(p))
 		return NEVER;
@@ -115,7 +113,7 @@ step_greeting(struct peers *ps, struct peer *p)
 	if (p->m->answered || t->failed_searches < UNANSWERED_SEARCHES_MAX)
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
 	return peer_addr_is_verified(p) ? PEER_SETUP_DELAY
-					: path_timeout(t, path_rtt(p), 1);
+					: path_timeout(p, path_rtt(p), 1);
 }
 
 /*
@@ -131,12 +129,12 @@ try_next_candidate(struct peers *ps, struct peer *p, bool awaits_replies)
 
 	if (c != NULL)
 		return path_set_endpoint(ps, p, &c->at, c->tag,
-		    session ? TRIAL_DURATION : path_timeout(t, path_rtt(p), 2));
+		    session ? TRIAL_DURATION : path_timeout(p, path_rtt(p), 2));
 	if (!session || t->tag == 0)
 		return 0;
 	path_restore_endpoint(ps, p);
 	t->tag = 0;
-	return awaits_replies ? path_timeout(t, path_rtt(p), 1) : 0;
+	return awaits_replies ? path_timeout(p, path_rtt(p), 1) : 0;
 }
 
 static int64_t
@@ -226,7 +224,7 @@ step_failed(struct peers *ps, struct peer *p)
 		if (p->m->tunnel_only)
 			ps->cfg.ops->lost(ps->cfg.arg, p->m, false);
 		path_restore_endpoint(ps, p);
-		path_up(ps, p);
+		path_up(ps, p, "no better path was found");
 		/* A trial that passed in one direction may have made the other
 		 * end roam. A ping brings it back. */
 		if (t->endpoint_pending)
@@ -268,10 +266,11 @@ step_settling(struct peers *ps, struct peer *p)
 		return path_set_endpoint(ps, p, &t->candidates.switch_to,
 		    path_candidates_try(
 			&t->candidates, &t->candidates.switch_to),
-		    path_timeout(t, path_rtt(p), 1));
+		    path_timeout(p, path_rtt(p), 1));
 	}
 	if (!t->confirmed && t->tag != 0)
-		path_enter(ps, p, PATH_FAILED);
+		path_event(
+		    ps, p, ON_NO_CONFIRMATION, "no second answer has come");
 	return 0;
 }
 
@@ -284,49 +283,43 @@ step_switching(struct peers *ps, struct peer *p)
 		return 0;
 	return path_set_endpoint(ps, p, &t->candidates.switch_to,
 	    path_candidates_try(&t->candidates, &t->candidates.switch_to),
-	    path_timeout(t, path_rtt(p), 1));
+	    path_timeout(p, path_rtt(p), 1));
 }
 
 static const struct {
-	const char *name;
 	int64_t (*step)(struct peers *ps, struct peer *p);
-	enum path_state next; /* when the step has returned 0 */
+	const char *done; /* what it means that the step has returned 0 */
 } states[PATH_STATES] = {
-    [PATH_OFF] = {"off", NULL, PATH_OFF},
-    [PATH_UP] = {"up", step_up, PATH_GREETING},
-    [PATH_CHECKING] = {"checking", step_checking, PATH_WAITING},
-    [PATH_WAITING] = {"waiting", step_waiting, PATH_GREETING},
-    [PATH_GREETING] = {"greeting", step_greeting, PATH_DIALING},
-    [PATH_DIALING] = {"dialing", step_dialing, PATH_REQUESTING},
-    [PATH_REQUESTING] = {"requesting", path_relay_request, PATH_OFFERING},
-    [PATH_RELAYING] = {"relaying", path_relay_try_port, PATH_REQUESTING},
-    [PATH_OFFERING] = {"offering", path_punch_offer, PATH_CONNECTING},
-    [PATH_SYNCING] = {"syncing", step_syncing, PATH_PUNCHING},
-    [PATH_PUNCHING] = {"punching", step_punching, PATH_CONNECTING},
-    [PATH_CONNECTING] = {"connecting", path_tcp_connect, PATH_FAILED},
-    [PATH_FAILED] = {"failed", step_failed, PATH_WAITING},
-    [PATH_SETTLING] = {"settling", step_settling, PATH_PAUSING},
-    [PATH_PAUSING] = {"pausing", path_relay_pause, PATH_SWITCHING},
-    [PATH_SWITCHING] = {"switching", step_switching, PATH_FAILED},
+    [PATH_UP] = {step_up, "it is time to look for a better path"},
+    [PATH_CHECKING] = {step_checking, "no answer has come"},
+    [PATH_WAITING] = {step_waiting, "a search is due"},
+    [PATH_GREETING] = {step_greeting, "the member can be tried"},
+    [PATH_DIALING] = {step_dialing, "no address has answered"},
+    [PATH_REQUESTING] = {path_relay_request, "no relay is left to ask"},
+    [PATH_RELAYING] = {path_relay_try_port,
+	"the relay's port has not answered"},
+    [PATH_OFFERING] = {path_punch_offer, "no offer was answered"},
+    [PATH_SYNCING] = {step_syncing, "it is time to punch"},
+    [PATH_PUNCHING] = {step_punching, "no punch has worked"},
+    [PATH_CONNECTING] = {path_tcp_connect, "TCP is of no help"},
+    [PATH_FAILED] = {step_failed, "nothing was found"},
+    [PATH_SETTLING] = {step_settling, "the endpoint is confirmed"},
+    [PATH_PAUSING] = {path_relay_pause, "no relay is in the way"},
+    [PATH_SWITCHING] = {step_switching, "the new endpoint has not answered"},
 };
 
 void
 path_run_steps(struct peers *ps, struct peer *p)
 {
-	struct path *t = p->path;
 	enum path_state was;
 	int64_t wait;
 
 	do {
-		was = t->state;
+		was = p->state;
 		wait = states[was].step(ps, p);
-		if (wait == 0 && t->state == was)
-			path_enter(ps, p, states[was].next);
+		if (wait == 0 && p->state == was)
+			path_event(ps, p, ON_DONE, states[was].done);
 	} while (wait == 0);
-	if (t->logged_state != t->state)
-		log_debug("path to %s: %s -> %s", p->name,
-		    states[t->logged_state].name, states[t->state].name);
-	t->logged_state = t->state;
-	t->steps++;
+	p->path->steps++;
 	path_schedule(ps, p, wait);
 }

@@ -67,10 +67,10 @@ path_tcp_tick(struct peers *ps, struct peer *p)
 	if (t->race_at > ps->now)
 		return;
 	t->race_at = ps->now + RACE_INTERVAL;
-	if (t->state == PATH_CONNECTING)
+	if (p->state == PATH_CONNECTING)
 		return;
 	if (get_endpoint(ps, p, &at)) {
-		path_enter(ps, p, PATH_CONNECTING);
+		path_event(ps, p, ON_TCP_OPEN, "TCP has answered before UDP");
 		/* The race lasts until that step: the counters may still show a handshake by UDP. */
 		t->needs_counters = true;
 		t->counters_due = ps->now;
@@ -93,7 +93,7 @@ path_tcp_connect(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 	const bool improves = t->type == PEERS_PATH_RELAYED &&
 			      ipaddr_is_loopback(&t->good_endpoint.ip);
-	const int64_t timeout = path_timeout(t, path_rtt(p), 3);
+	const int64_t timeout = path_timeout(p, path_rtt(p), 3);
 	struct ipport at;
 
 	t->race_at = NEVER;
@@ -130,15 +130,16 @@ peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay)
 	struct ipport at;
 
 	ps->now = now;
-	if (p == NULL || !path_is_active(p->path))
+	if (p == NULL || !path_is_active(p))
 		return;
-	if (p->path->state == PATH_CONNECTING && !p->path->endpoint_pending)
+	if (p->state == PATH_CONNECTING && !p->path->endpoint_pending)
 		path_schedule(ps, p, 0);
 	else if (p->path->race_at != NEVER && p->path->race_rounds > 1 &&
 		 get_endpoint(ps, p, &at))
 		peer_schedule(ps, p, &p->path->race_at, ps->now);
 	else if (p->path->type == PEERS_PATH_TCP && ps->cfg.behind_nat)
-		path_lost(ps, p); /* it has no accepted connection to check */
+		path_lost(ps, p,
+		    "its connection has ended"); /* it has no accepted connection to check */
 	else if (p->path->type == PEERS_PATH_TCP)
-		path_verify(ps, p);
+		path_verify(ps, p, "a connection has changed");
 }

@@ -65,7 +65,7 @@ path_set_type(struct peers *ps, struct peer *p, enum peers_path type)
 	 * only. */
 	if (type == PEERS_PATH_NONE)
 		t->needs_ping_reply = t->pings_pass && !t->got_ping_reply &&
-				      t->state == PATH_CHECKING;
+				      p->state == PATH_CHECKING;
 	t->got_ping_reply &= type != PEERS_PATH_NONE;
 	t->type = type;
 	t->changed_at = ps->now;
@@ -119,11 +119,12 @@ relay_path_changed(struct peers *ps, const struct peer *relay)
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all) {
-		if (!path_is_active(t = p->path) || p == relay)
+		if (!path_is_active(p) || p == relay)
 			continue;
+		t = p->path;
 		if (tcp && t->type == PEERS_PATH_NONE &&
-		    t->state != PATH_RELAYING && t->state != PATH_CONNECTING)
-			path_lost(ps, p);
+		    p->state != PATH_RELAYING && p->state != PATH_CONNECTING)
+			path_lost(ps, p, "a relay is reached by TCP");
 		if (t->type != PEERS_PATH_RELAYED ||
 		    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) != 0)
 			continue;
@@ -132,9 +133,9 @@ relay_path_changed(struct peers *ps, const struct peer *relay)
 		if (ipaddr_is_loopback(&t->good_endpoint.ip) &&
 		    (!tcp || !ipaddr_eq(&relay->endpoint.ip,
 				 &relay->path->good_endpoint.ip)))
-			path_lost(ps, p);
+			path_lost(ps, p, "its relay's path has changed");
 		else
-			path_verify(ps, p);
+			path_verify(ps, p, "its relay's path has changed");
 	}
 }
 
@@ -165,14 +166,14 @@ follow_endpoint(struct peers *ps, struct peer *p)
 		path_stop(p);
 	} else if (changed) {
 		path_set_type(ps, p, type);
-		path_enter(ps, p, PATH_UP);
+		path_event(ps, p, ON_PROOF, "WireGuard has roamed");
 		/* Gossip measures the round trip again. Until then, timeouts
 		 * need an estimate. */
 		if (t->rtt == 0 && member_rtt(p->m) != -1)
 			t->rtt = member_rtt(p->m);
 		ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 	}
-	if (path_is_active(t))
+	if (path_is_active(p))
 		report_endpoint(ps, p);
 	peer_enqueue(ps, p); /* the keepalive may have changed */
 }
@@ -231,7 +232,7 @@ path_watch_stalled(struct peers *ps, struct peer *p)
 			    q->path->type == PEERS_PATH_DIRECT &&
 			    q->endpoint.ip.len == p->endpoint.ip.len)
 				break;
-	if (q != NULL && peer_is_reachable(q) && path_is_active(q->path))
+	if (q != NULL && peer_is_reachable(q) && path_is_active(q))
 		path_send_ping(ps, q, 0);
 }
 
@@ -239,7 +240,7 @@ path_watch_stalled(struct peers *ps, struct peer *p)
 static void
 check_silence(struct peers *ps, struct peer *p)
 {
-	path_enter(ps, p, PATH_CHECKING);
+	path_event(ps, p, ON_DOUBT, "the tunnel is silent");
 	p->path->waits_for_keepalive = !p->path->pings_pass;
 }
 
@@ -281,7 +282,7 @@ awaits_answer(struct peers *ps, struct peer *p)
 		if (p->live.sent_at <= heard_at)
 			path_send_ping(ps, p, 0);
 	}
-	return ps->now - w->silent_at < path_timeout(p->path, path_rtt(p), 1);
+	return ps->now - w->silent_at < path_timeout(p, path_rtt(p), 1);
 }
 
 /* Returns the time until the tunnel needs the next reading. */
@@ -292,7 +293,7 @@ watch_working_path(struct peers *ps, struct peer *p)
 	const int64_t used_at = MAX(p->live.traffic_at, p->live.sent_at);
 
 	if (is_silent(ps, p) && awaits_answer(ps, p))
-		return path_timeout(p->path, path_rtt(p), 1);
+		return path_timeout(p, path_rtt(p), 1);
 	if (ps->now - p->live.traffic_at > SILENCE_MAX && !is_silent(ps, p))
 		w->busy_since = NEVER;
 	else if (w->busy_since == NEVER)
@@ -321,20 +322,20 @@ path_watch_counters_read(struct peers *ps, struct peer *p)
 	if (p->has_stat && !t->endpoint_pending &&
 	    ps->req.stats_at >= t->watch.since) {
 		t->watch.since = ps->req.stats_at;
-		if (received && path_is_searching(t))
+		if (received && path_is_searching(p))
 			path_traffic_received(ps, p);
-		else if (t->state == PATH_UP)
+		else if (p->state == PATH_UP)
 			wait = watch_working_path(ps, p);
-		else if (t->state == PATH_WAITING)
+		else if (p->state == PATH_WAITING)
 			wait = POLL_INTERVAL_IDLE;
-		else if (t->state == PATH_CONNECTING &&
+		else if (p->state == PATH_CONNECTING &&
 			 ipaddr_is_loopback(&t->endpoint.ip))
 			wait = 2 * COUNTERS_AGE_MAX;
 		if (watch_stream(ps, p))
 			wait = POLL_INTERVAL_STREAM;
 		if (is_cut_off(ps, p))
-			path_lost(ps, p);
-	} else if (t->state == PATH_UP && p->has_stat) {
+			path_lost(ps, p, "this host has a new endpoint");
+	} else if (p->state == PATH_UP && p->has_stat) {
 		liveness_poll_in(ps, COUNTERS_AGE_MAX);
 	}
 	liveness_poll_in(ps, MAX(wait, ps->n * INTERVAL_PER_PEER));

@@ -17,9 +17,8 @@ peers_connected(const struct member *m)
 
 	if (p == NULL || !p->applied)
 		return false;
-	if (path_is_active(p->path))
-		return p->path->type != PEERS_PATH_NONE ||
-		       p->path->state == PATH_UP;
+	if (path_is_active(p))
+		return p->path->type != PEERS_PATH_NONE || p->state == PATH_UP;
 	return p->has_stat && p->handshake != 0;
 }
 
@@ -36,8 +35,7 @@ peers_path_received(const struct member *m, int64_t since)
 {
 	const struct peer *p = m->udata;
 
-	return p != NULL && p->path != NULL && p->path->state == PATH_UP &&
-	       p->live.received_at >= since;
+	return p != NULL && p->state == PATH_UP && p->live.received_at >= since;
 }
 
 const struct ipaddr *
@@ -58,7 +56,7 @@ peers_gossip_addr(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	if (!peers_connected(m) || !path_is_active(p->path) ||
+	if (!peers_connected(m) || !path_is_active(p) ||
 	    p->want.refuses_tunnel_gossip)
 		return NULL;
 	/* With keepalives, only the tunnel is sure to pass this host's NAT. */
@@ -93,7 +91,7 @@ peers_observed_endpoint(
 		return false;
 	(void)peer_stats_fresh(
 	    ps, now - (peers_connected(m) ? STATS_AGE_MAX : STATS_AGE_MAX_NEW));
-	if (!path_is_active(p->path)) {
+	if (!path_is_active(p)) {
 		*end = p->endpoint;
 		return peers_connected(m) && end->ip.len != 0;
 	}
@@ -112,7 +110,7 @@ peers_cause(const struct peers *ps, const struct member *m)
 	if (ps->cfg.behind_nat && !ps->paths.was_observed && !p->want.relays &&
 	    !path_relay_exists(ps, p) && !p->want.behind_nat)
 		return PEERS_CAUSE_NO_UDP;
-	if (!path_is_active(p->path) || p->want.relays)
+	if (!path_is_active(p) || p->want.relays)
 		return PEERS_CAUSE_FILTERED;
 	if (path_relay_exists(ps, p))
 		return p->path->relay.refused ? PEERS_CAUSE_RELAY_REFUSED
@@ -235,7 +233,7 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	v->has_stat = p->has_stat;
 	if (p->has_stat && p->endpoint.ip.len != 0)
 		v->endpoint = p->endpoint;
-	if (path_is_active(p->path)) {
+	if (path_is_active(p)) {
 		v->path = p->path->type;
 		/* The kernel's endpoint may be that of a trial. */
 		if (v->path != PEERS_PATH_NONE)

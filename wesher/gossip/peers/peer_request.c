@@ -25,8 +25,7 @@ peer_requests_init(struct peer_requests *r)
 static bool
 has_lost_session(const struct peer *p)
 {
-	return !path_is_active(p->path) &&
-	       tunnel_lost_session(&p->want, &p->have);
+	return !path_is_active(p) && tunnel_lost_session(&p->want, &p->have);
 }
 
 static bool

@@ -204,6 +204,58 @@ bool peer_stats_fresh(struct peers *ps, int64_t since);
 /* When to call peer_stats_fresh() again after it has returned false. */
 int64_t peer_stats_due(const struct peers *ps);
 
+/* tunnel_state.c */
+
+/* development.md has the diagram. */
+enum path_state {
+	/* In the first three, handshake.c uses the announced address. */
+	PATH_ANNOUNCED, /* WireGuard has that endpoint */
+	PATH_PASSIVE, /* it has none, so that only the other end initiates */
+	PATH_INITIATING, /* it is about to get the endpoint, and to initiate */
+	PATH_UP, /* the tunnel works */
+	PATH_CHECKING, /* pinging, to see whether the tunnel still works */
+	PATH_WAITING, /* waiting for the next search of either end */
+	PATH_GREETING, /* announcing this host to the member */
+	PATH_DIALING, /* trying the candidates that need no punching */
+	PATH_REQUESTING, /* asking a relay for a port */
+	PATH_RELAYING, /* trying the port at the relay */
+	PATH_OFFERING, /* both ends exchange their endpoints */
+	PATH_SYNCING, /* waiting for the moment at which both punch */
+	PATH_PUNCHING, /* punching, and trying all candidates */
+	PATH_CONNECTING, /* trying the TCP fallback */
+	PATH_FAILED, /* the search has found nothing, or nothing better */
+	PATH_SETTLING, /* confirming a better endpoint that has answered */
+	/* Pausing the relay, whose packets would make WireGuard roam back. */
+	PATH_PAUSING,
+	PATH_SWITCHING, /* setting the better endpoint for good */
+	PATH_STATES
+};
+
+enum path_event {
+	ON_DONE, /* the state has nothing more to do */
+	ON_THEIR_TURN, /* the other end is to initiate */
+	ON_OWN_TURN,
+	ON_ADDRESS, /* WireGuard may use the announced address */
+	ON_STOP, /* no search is needed */
+	ON_LOSS,
+	ON_DOUBT,
+	ON_PROOF,
+	ON_HURRY, /* a waiting step may be due earlier */
+	ON_THEIR_SEARCH,
+	ON_THEIR_TRIAL, /* the same while a worse path works */
+	ON_RELAY_PORT,
+	ON_RELAY_REFUSAL,
+	ON_ANSWER,
+	ON_PUNCH_TIME,
+	ON_TCP_OPEN,
+	ON_BETTER_ENDPOINT,
+	ON_NO_CONFIRMATION,
+	ON_RELAY_PAUSED
+};
+
+/* Nothing else changes p->state. Returns false if the state ignores the event. */
+bool tunnel_transition(struct peer *p, enum path_event event, const char *why);
+
 /* tunnel.c */
 
 /* Put the endpoint and the keepalive into a request for p. */
@@ -233,10 +285,8 @@ struct handshake {
 	uint16_t attempts; /* triggers sent for this handshake */
 	/* Send one trigger packet, even if a handshake has completed. */
 	bool retrigger;
-	bool passive; /* this end waits for the other to initiate */
 	bool announced; /* this host has announced itself to the member */
 	bool was_saved; /* passive, but perhaps with a saved tunnel's session */
-	bool will_initiate; /* this passive end is about to initiate */
 
 	/* The check of whether the session still works. */
 	enum { CHECK_ROAM, CHECK_SEND, CHECK_AWAIT } check : 8;
@@ -507,31 +557,8 @@ void path_watch_counters_read(struct peers *ps, struct peer *p);
  * searches. */
 #define UNANSWERED_SEARCHES_MAX 4
 
-/* The states of a path. The table in path_steps.c has their order. */
-enum path_state {
-	PATH_OFF, /* handshake.c uses the announced address */
-	PATH_UP, /* the tunnel works */
-	PATH_CHECKING, /* pinging, to see whether the tunnel still works */
-	PATH_WAITING, /* waiting for the next search of either end */
-	PATH_GREETING, /* announcing this host to the member */
-	PATH_DIALING, /* trying the candidates that need no punching */
-	PATH_REQUESTING, /* asking a relay for a port */
-	PATH_RELAYING, /* trying the port at the relay */
-	PATH_OFFERING, /* both ends exchange their endpoints */
-	PATH_SYNCING, /* waiting for the moment at which both punch */
-	PATH_PUNCHING, /* punching, and trying all candidates */
-	PATH_CONNECTING, /* trying the TCP fallback */
-	PATH_FAILED, /* the search has found nothing, or nothing better */
-	PATH_SETTLING, /* confirming a better endpoint that has answered */
-	/* Pausing the relay, whose packets would make WireGuard roam back. */
-	PATH_PAUSING,
-	PATH_SWITCHING, /* setting the better endpoint for good */
-	PATH_STATES
-};
-
 /* The state machine that finds and watches the path to one member. */
 struct path {
-	enum path_state state, logged_state;
 	unsigned steps; /* the number of steps made in this state */
 	int64_t step_at; /* the next step; NEVER: none */
 	bool needs_counters; /* the next step needs fresh counters */
@@ -594,21 +621,6 @@ struct paths {
 void paths_init(struct paths *all);
 void paths_tick(struct peers *ps);
 
-/* Does the state machine choose the endpoint, in place of handshake.c? */
-static inline bool
-path_is_active(const struct path *t)
-{
-	return t != NULL && t->state != PATH_OFF;
-}
-
-/* Is it still unknown whether the tunnel works, or by which path? */
-static inline bool
-path_is_searching(const struct path *t)
-{
-	return t->state == PATH_CHECKING ||
-	       (t->type == PEERS_PATH_NONE && t->state != PATH_UP);
-}
-
 static inline bool
 path_is_direct(const struct path *t)
 {
@@ -647,19 +659,21 @@ int64_t path_deadline(const struct peer *p);
 bool path_needs_keepalive(const struct peers *ps, const struct peer *p);
 
 /* Only the files path*.c call the following functions. */
-void path_enter(struct peers *ps, struct peer *p, enum path_state state);
+/* Make a transition, and begin the new state's first step at once. */
+void path_event(
+    struct peers *ps, struct peer *p, enum path_event event, const char *why);
 /* Run the state machine until a step has to wait. */
 void path_run_steps(struct peers *ps, struct peer *p);
 /* Schedule the next step after `wait`. */
 void path_schedule(struct peers *ps, struct peer *p, int64_t wait);
 /* End the search, because the tunnel works. */
-void path_up(struct peers *ps, struct peer *p);
+void path_up(struct peers *ps, struct peer *p, const char *why);
 /* Bytes have come through the tunnel during a search. */
 void path_traffic_received(struct peers *ps, struct peer *p);
 /* Start to move a working tunnel to a better endpoint. */
 void path_switch(struct peers *ps, struct peer *p, const struct ipport *to);
 /* The tunnel may be broken: check it with pings, if it is up. */
-void path_verify(struct peers *ps, struct peer *p);
+void path_verify(struct peers *ps, struct peer *p, const char *why);
 /*
  * Call this after a lost probe or an unauthenticated message; `was` is the
  * state before. If a check has begun, make it wait for WireGuard's keepalive,
@@ -667,7 +681,7 @@ void path_verify(struct peers *ps, struct peer *p);
  */
 void path_extend_check_timeout(struct peer *p, enum path_state was);
 /* The tunnel is broken: search at once. */
-void path_lost(struct peers *ps, struct peer *p);
+void path_lost(struct peers *ps, struct peer *p, const char *why);
 /* Start the next path search without waiting for the backoff, after an event
  * that may let it succeed. */
 void path_skip_backoff(struct peers *ps, struct peer *p);
@@ -687,7 +701,7 @@ bool path_has_session(const struct peers *ps, const struct peer *p);
 /* The round trip to the member, as measured or guessed. */
 int64_t path_rtt(const struct peer *p);
 /* The timeout for `trips` round trips. It grows with each failed search. */
-int64_t path_timeout(const struct path *t, int64_t rtt, unsigned trips);
+int64_t path_timeout(const struct peer *p, int64_t rtt, unsigned trips);
 
 /* peer_table.c */
 
@@ -818,6 +832,7 @@ struct peer {
 	struct member *m; /* NULL in a tombstone */
 	struct member *saved; /* from the last run, until m is known */
 	int64_t tombstone_until; /* until then the old key may have a session */
+	enum path_state state : 8;
 	enum peer_why why : 8;
 	/* The lack of an /etc/hosts entry was logged. */
 	bool hosts_entry_warned;
@@ -858,6 +873,27 @@ peer_schedule(struct peers *ps, struct peer *p, int64_t *which, int64_t at)
 {
 	*which = at;
 	peer_timer_set(&ps->timers, p, at);
+}
+
+static inline bool
+peer_is_passive(const struct peer *p)
+{
+	return p->state == PATH_PASSIVE || p->state == PATH_INITIATING;
+}
+
+/* Does path.c choose the endpoint, in place of handshake.c? */
+static inline bool
+path_is_active(const struct peer *p)
+{
+	return p->state >= PATH_UP;
+}
+
+/* Is it still unknown whether the tunnel works, or by which path? */
+static inline bool
+path_is_searching(const struct peer *p)
+{
+	return p->state == PATH_CHECKING ||
+	       (p->path->type == PEERS_PATH_NONE && p->state != PATH_UP);
 }
 
 /* Of two ends in the same state, the one with the smaller key initiates. */

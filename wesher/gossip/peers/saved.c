@@ -129,7 +129,7 @@ saved_note_return(struct peers *ps, struct peer *p, enum peers_news news)
 {
 	int64_t *at = &p->hs.return_check_at;
 
-	if (p->why == PEER_OK && p->want.restores && !path_is_active(p->path) &&
+	if (p->why == PEER_OK && p->want.restores && !path_is_active(p) &&
 	    tunnel_lost_session(&p->want, &p->have)) {
 		p->have.link_id = p->want.link_id;
 		p->hold.announced_leave = false;

@@ -10,11 +10,11 @@ void
 tunnel_fill_endpoint(
     const struct peers *ps, struct peer *p, struct priv_peer_set *m)
 {
-	const bool on = path_is_active(p->path);
+	const bool on = path_is_active(p);
 	const struct ipport *at = on ? &p->path->endpoint : &p->want.endpoint;
 
 	priv_ep_to(&m->endpoint, at);
-	if (at->ip.len == 0 || p->hs.passive)
+	if (at->ip.len == 0 || peer_is_passive(p))
 		m->flags |= PRIV_PEER_PASSIVE;
 	if ((p->req.keepalive = path_needs_keepalive(ps, p)))
 		m->flags |= PRIV_PEER_KEEPALIVE;
@@ -34,7 +34,7 @@ tunnel_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 	if (fresh && (p->saved != NULL || p->hs.was_saved) &&
 	    p->have.endpoint.ip.len != 0)
 		ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
-	if (path_is_active(p->path))
+	if (path_is_active(p))
 		path_applied(ps, p, fresh);
 	else if (p->saved == NULL)
 		handshake_applied(ps, p, fresh || p->hs.was_saved, moved);
@@ -49,7 +49,7 @@ peers_self_moved(struct peers *ps, int64_t now, bool move_is_certain)
 	TAILQ_FOREACH (p, &ps->all, all) {
 		if (!p->applied || !p->wanted)
 			continue;
-		if (path_is_active(p->path))
+		if (path_is_active(p))
 			path_self_moved(ps, p, move_is_certain);
 		else
 			handshake_verify(ps, p, move_is_certain);
@@ -61,18 +61,19 @@ void
 tunnel_hold(struct peers *ps, struct peer *p)
 {
 	handshake_cancel(p);
-	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE)
-		path_lost(ps, p); /* search again after the hold-down */
+	if (path_is_active(p) && p->path->type == PEERS_PATH_NONE)
+		path_lost(ps, p,
+		    "the member is gone"); /* search again after the hold-down */
 }
 
 void
 tunnel_resume(struct peers *ps, struct peer *p, enum peers_news news)
 {
-	if (path_is_active(p->path)) {
+	if (path_is_active(p)) {
 		if (p->path->type == PEERS_PATH_NONE)
 			path_restart(ps, p, news == PEERS_JOIN_REPLY);
 		else if (p->hold.announced_leave || !p->hold.rx_increased)
-			path_verify(ps, p);
+			path_verify(ps, p, "the member has returned");
 		return;
 	}
 	if (!p->wanted || !p->applied || !tunnel_eq(&p->want, &p->have) ||
@@ -102,7 +103,7 @@ may_break_unnoticed(const struct peers *ps, const struct peer *p)
 void
 tunnel_counters_read(struct peers *ps, struct peer *p)
 {
-	if (path_is_active(p->path))
+	if (path_is_active(p))
 		path_watch_counters_read(ps, p);
 	else if (may_break_unnoticed(ps, p))
 		(void)path_start(ps, p, false);
@@ -133,7 +134,7 @@ tunnel_tick(struct peers *ps, struct peer *p)
 		handshake_cancel(p);
 	if (p->hs.path_search_at <= ps->now)
 		start_path_if_silent(ps, p);
-	if (path_is_active(p->path)) {
+	if (path_is_active(p)) {
 		path_tick(ps, p);
 		return path_deadline(p);
 	}
