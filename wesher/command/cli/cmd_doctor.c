@@ -171,7 +171,7 @@ is_excused(const json_t *problem, const json_t *found)
 
 	for (i = 0; (f = json_array_get(found, i)) != NULL; i++)
 		if (finding_code(f) == PROBLEM_HOST_FIREWALL &&
-		    !reply_has_text(f, "cause") &&
+		    reply_is(f, "cause", "") &&
 		    reply_is(f, "subject", reply_raw(problem, "subject")))
 			return finding_code(problem) == PROBLEM_HOST_FIREWALL;
 	return false;
@@ -225,7 +225,7 @@ collect(const struct run *r, const json_t *found, json_t *report)
 			    finding_code(p) != PROBLEM_NAME_LOOKUP)))
 			json_array_append(problems, p);
 	for (i = 0; (p = json_array_get(found, i)) != NULL; i++)
-		if (reply_has_text(p, "cause"))
+		if (!reply_is(p, "cause", ""))
 			finding_merge(problems, json_incref(p));
 	for (i = 0;
 	     (p = json_array_get(json_object_get(status, "notes"), i)) != NULL;

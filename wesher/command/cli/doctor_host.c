@@ -133,12 +133,10 @@ test_own_address(const struct checkup *k)
 	if (ipaddr_parse(text, &addr) == -1 ||
 	    kernel_route_to(&addr, k->uid).is_local)
 		return NULL;
-	return finding_with_remedy(
-	    finding_new(PROBLEM_ROUTE_CONFLICT, reply_raw(k->status, "name"),
-		"its address %s is missing on %s, or a routing rule hides it",
-		text, k->interface),
-	    "Keep the network manager away from that interface, and see `ip "
-	    "rule`.");
+	return finding_new(PROBLEM_ROUTE_CONFLICT, reply_raw(k->status, "name"),
+	    "its address %s is missing: a program removes it from %s, a "
+	    "routing rule hides it, or IPv6 is disabled",
+	    text, k->interface);
 }
 
 json_t *
@@ -150,8 +148,9 @@ host_test_routes(const struct checkup *k)
 	size_t i;
 
 	/* Appending NULL does nothing. */
-	if (json_array_size(members) > 0)
-		json_array_append_new(found, test_own_address(k));
+	if (json_array_size(members) > 0 &&
+	    json_array_append_new(found, test_own_address(k)) == 0)
+		return found;
 	for (i = 0; i < MEMBERS_TESTED_MAX &&
 		    json_array_size(found) < PROBLEMS_PER_CODE_MAX;
 	     i++) {
@@ -259,7 +258,10 @@ host_test_uplink(
 		    reply_is(m, "tunnel", "older"))
 			continue;
 		r = route_to_member(k, m, &to);
-		if (r.is_on_link && strcmp(r.interface, k->interface) == 0)
+		if (r.is_on_link && strcmp(r.interface, k->interface) == 0) {
+			/* A join that fails as well is only a consequence. */
+			if (is_cut_off)
+				json_array_clear(problems);
 			finding_merge(problems,
 			    finding_with_remedy(
 				finding_new(PROBLEM_ROUTE_CONFLICT,
@@ -268,10 +270,10 @@ host_test_uplink(
 				    "tunnel",
 				    ipaddr_str(&to.ip, text)),
 				"Delete that route: see `ip route get`."));
-		else if (is_cut_off && r.interface[0] != '\0')
+		} else if (is_cut_off && to.ip.len != 0) {
 			finding_merge(problems, test_first_hop(sock, self, &r));
-		if (is_cut_off && to.ip.len != 0)
 			finding_merge(problems, test_sending(k, &to));
+		}
 		if (!reply_is_true(m, "behind_nat"))
 			name_list_add(&silent, reply_raw(m, "addr"));
 	}
@@ -313,6 +315,22 @@ host_lookup(const char *name)
 	return first.ip;
 }
 
+/* A host that is in two meshes has one name for both. */
+static bool
+is_in_other_mesh(const json_t *status, const struct ipaddr *addr)
+{
+	FILE *hosts = fopen("/etc/hosts", "re");
+	const bool is_ours = hosts != NULL &&
+			     hosts_has_overlay_addr(hosts, addr, 1);
+	struct ipnet net;
+
+	if (hosts != NULL)
+		(void)fclose(hosts);
+	return is_ours &&
+	       ipnet_parse(reply_raw(status, "overlay_net"), &net) == 0 &&
+	       !ipnet_contains(&net, addr);
+}
+
 json_t *
 host_judge_name(
     const json_t *status, const json_t *host, const struct ipaddr *got)
@@ -328,6 +346,7 @@ host_judge_name(
 	if (got->len != 0) {
 		if (path_find_host(status, &(struct party){.addr = *got}) ==
 			host ||
+		    is_in_other_mesh(status, got) ||
 		    reply_is(host, "overlay", ipaddr_str(got, text)))
 			return NULL;
 	}

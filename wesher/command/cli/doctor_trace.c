@@ -331,6 +331,13 @@ judge_firewall(struct trace *t)
 	    (!is_member && !a->answers_ping && a->outcome != OUTCOME_REJECTED))
 		record(t, "unknown", "no firewall is known to drop %s",
 		    t->service);
+	else if (a->outcome == OUTCOME_SILENT && a->via != NULL &&
+		 (!member_has_tunnel(a->via) ||
+		     reply_number(a->probe, "loss") >= 50))
+		fail(t,
+		    finding_new(PROBLEM_UNKNOWN, t->via,
+			"its tunnel works only at times, and %s got no answer",
+			t->service));
 	else
 		fail(t,
 		    finding_with_remedy(

@@ -42,8 +42,8 @@ look_up_route(const struct self *self, const struct member *mb, unsigned *mtu)
 			   ? PROBE_SENT
 			   : PROBE_MISROUTED;
 	/* The last two come from routes of the types prohibit and blackhole. */
-	return err == ENETUNREACH || err == EHOSTUNREACH || err == EACCES ||
-		       err == EINVAL
+	return err == EADDRNOTAVAIL || err == ENETUNREACH ||
+		       err == EHOSTUNREACH || err == EACCES || err == EINVAL
 		   ? PROBE_MISROUTED
 		   : PROBE_FAILED;
 }

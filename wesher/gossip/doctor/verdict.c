@@ -152,9 +152,13 @@ firewall_fault(
 	v.blames_self = at == OWN_OUTPUT || at == OWN_INPUT;
 	v.ping_decides = at != OWN_INPUT;
 	snprintf(v.cause, sizeof(v.cause),
-	    "its firewall drops %s probes to UDP port %u on wesher's "
-	    "interface: it blocks all traffic there, or allows only some",
-	    at == OWN_INPUT || at == FAR_INPUT ? "incoming" : "outgoing",
+	    at == OWN_INPUT || at == FAR_INPUT
+		? "incoming probes to UDP port %u pass the tunnel, but do not "
+		  "reach wesher: a firewall drops them, or the sender's NAT "
+		  "changes their source"
+		: "its firewall drops outgoing probes to UDP port %u on "
+		  "wesher's interface: it blocks all traffic there, or allows "
+		  "only some",
 	    at == OWN_OUTPUT || at == FAR_INPUT ? mb->at.port
 						: self->conf->cluster_port);
 	return v;

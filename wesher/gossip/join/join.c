@@ -325,7 +325,8 @@ join_report_problems(const struct join *join, struct problems *list)
 
 	if (c != NULL)
 		problem_report(list, PROBLEM_NAME_CONFLICT, join->self->name,
-		    "a different host in the mesh has this name, seen at %s",
+		    "a different host in the mesh has this name, as heard from "
+		    "%s",
 		    ipport_str(&c->at, at));
 	seeds_each_failure(join->seeds, join->self->now, report_seed, list);
 }

@@ -49,8 +49,6 @@ find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	}
 	if (v->src.ip.len == 0)
 		return m;
-	if (a->incarnation > INCARNATION_MAX && m->has_ext)
-		return NULL;
 	if (a->incarnation <= max_plausible_incarnation(m) &&
 	    (a->incarnation < INCARNATION_MAX || !m->has_ext))
 		return m;
@@ -58,7 +56,12 @@ find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	 * At such a high incarnation, only a message from the member itself is
 	 * believed.
 	 */
-	return via_is_first_hand(v, &m->at) ? m : NULL;
+	if (via_is_first_hand(v, &m->at) &&
+	    (a->incarnation <= INCARNATION_MAX || !m->has_ext))
+		return m;
+	swim_log_ignored(
+	    &a->node, "the accusation's incarnation is implausible");
+	return NULL;
 }
 
 static void

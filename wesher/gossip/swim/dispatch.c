@@ -2,6 +2,7 @@
  * Received packets, in the gossip process: each message goes to its module. They
  * are authenticated, but their sender may be hostile.
  */
+#include "common/log.h"
 #include "wesher/gossip/swim/swim_int.h"
 
 /* Probes are answered even after a leave. */
@@ -86,8 +87,10 @@ dispatch(void *arg, uint8_t type, const uint8_t *body, size_t len)
 	swim_count(&d->s->count.in, type, len + 1);
 	rc = (news ? dispatch_news : dispatch_probe)(
 	    d->s, &d->via, type, body, len);
-	if (rc == -1)
-		d->s->count.bad_message++;
+	if (rc != -1)
+		return;
+	d->s->count.bad_message++;
+	log_debug("ignoring a malformed message of type %u", type);
 }
 
 int

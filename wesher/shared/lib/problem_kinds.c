@@ -86,7 +86,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`.",
 	.is_permanent = true},
     [PROBLEM_FILTERED] = {.name = "filtered", .remedy =
-	"Open WireGuard's UDP port (51820 by default) in the firewalls of both hosts and providers."},
+	"Open WireGuard's UDP port (51820 by default) in the firewalls of both hosts and providers. "
+	"If it is open, look for a filter on the way, such as deep packet inspection."},
     [PROBLEM_HOST_FIREWALL] = {.name = "host_firewall", .remedy =
 	"On that host, let packets from and to wesher's interface pass the firewall. "
 	"If it filters on purpose, allowing the gossip port (UDP) there is enough."},
