@@ -30,6 +30,7 @@ set -g __wesher_valued \
     --interface \
     --mtu \
     --keepalive \
+    --rest-above \
     --hold-down \
     --forget-after \
     --hosts-domain \
@@ -133,6 +134,7 @@ complete -c wesher -n '__wesher_is up agent set' -l overlay-addr -x -d 'fixed ov
 complete -c wesher -n '__wesher_is up down agent leave wait guard status doctor config members monitor check set reload join forget device log-level key admin invite expel request admitted rules' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
 complete -c wesher -n '__wesher_is up agent set' -l mtu -x -a 'auto' -d 'MTU of the interface (auto: as the default route allows)'
 complete -c wesher -n '__wesher_is up agent set' -l keepalive -x -d 'interval of WireGuard'\''s keepalives (0: off)'
+complete -c wesher -n '__wesher_is up agent set' -l rest-above -x -d 'let idle paths rest with more members behind NAT than this (20)'
 complete -c wesher -n '__wesher_is up agent set' -l hold-down -x -d 'how long to keep the working tunnel of a member that failed or left (10m)'
 complete -c wesher -n '__wesher_is up agent set' -l forget-after -x -d 'how long to retry a failed member (72h)'
 complete -c wesher -n '__wesher_is up agent set' -l keep-interface -d 'on SIGTERM, keep interface and tunnels'

@@ -46,6 +46,7 @@ member_conf(
 		errx(1, "overlay network");
 	conf->cluster_port = DEF_CLUSTER_PORT;
 	conf->wireguard_port = DEF_WIREGUARD_PORT;
+	conf->rest_above = DEF_REST_ABOVE;
 	conf->hold_down = DEF_HOLD_DOWN;
 	conf->forget_after = DEF_FORGET;
 	strlcpy(conf->user, "nobody", sizeof(conf->user));

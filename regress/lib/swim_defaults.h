@@ -6,6 +6,7 @@
  * They behave like a mesh without admission and NAT: each announcement counts,
  * nothing is signed, and each member can be reached.
  */
+#include "common/boundary/boundary.h"
 #include "wesher/gossip/swim/swim.h"
 
 /* For the initializer of a struct swim_ops. */
@@ -13,14 +14,17 @@
 	.admits = default_admits, .order = default_order,           \
 	.same_key = default_same_key, .is_local = default_is_local, \
 	.sign = default_sign, .may_list_members = default_allowed,  \
+	.is_mass_update = default_same_key,                         \
+	.is_on_demand = default_is_on_demand,                       \
 	.has_tunnel = default_has_tunnel,                           \
 	.tunnel_received = default_tunnel_received,                 \
 	.put_observation = default_put_observation,                 \
 	.got_observation = default_got_observation, .digest = default_digest
 
 /* For the initializer of a struct swim_config. */
-#define SWIM_DEFAULT_CONFIG \
-	.reported = default_reported, .connects = default_allowed
+#define SWIM_DEFAULT_CONFIG                                         \
+	.rest_above = DEF_REST_ABOVE, .reported = default_reported, \
+	.connects = default_allowed
 
 static inline bool
 default_admits(void *arg, const struct swim_announcement *a)
@@ -81,6 +85,13 @@ default_has_tunnel(void *arg, const struct member *m)
 {
 	(void)arg, (void)m;
 	return true;
+}
+
+static inline bool
+default_is_on_demand(const struct member *m)
+{
+	(void)m;
+	return false;
 }
 
 static inline bool

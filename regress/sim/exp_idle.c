@@ -23,7 +23,6 @@ static const struct setup {
     {"3 members, relayed", 3, 1, AT_SYMMETRIC, .mark = 5.5},
     {"4 members, two relays", 4, 2, AT_SYMMETRIC, .mark = 6},
     {"3 members, no UDP", 3, 1, AT_RESTRICTED, .no_udp = true, .mark = 9},
-    {"100 members, 3 public", 100, 3, AT_RESTRICTED, .mark = 90},
 };
 
 /* The last host is behind NAT. */
@@ -124,8 +123,7 @@ main(int argc, char **argv)
 
 	sim_options(argc, argv, &o);
 	for (i = 0; i < sizeof(setups) / sizeof(setups[0]); i++)
-		if (o.length != SIM_SHORT || setups[i].n <= 10)
-			measure_bytes(&o, &setups[i]);
+		measure_bytes(&o, &setups[i]);
 	for (i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
 		measure_detection(&o, &setups[0], &failures[i]);
 		measure_detection(&o, &setups[1], &failures[i]);

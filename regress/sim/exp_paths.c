@@ -4,6 +4,10 @@
  * tunnel that the model allows and keep it. No member may be declared failed by a
  * member that it can gossip with.
  *
+ * With odd seeds, paths between hosts behind NAT rest. Such a pair must get its tunnel only
+ * while it is in use, which is decided anew at each event.
+ *
+ *	NETWORKS=N paths -s SEED	so many seeds from that one on
  *	paths -s SEED -v	one seed: its network, events, logs and tunnels
  *	paths -s SEED -vv	the same with all packets
  */
@@ -21,8 +25,16 @@
 #define TUNNEL_TIMEOUT (60 * SEC)
 #define BEST_TIMEOUT   (300 * SEC)
 /* Then it must last. At the end that includes a new session. */
-#define HOLD	  (45 * SEC)
-#define LAST_HOLD (200 * SEC)
+#define HOLD	     (45 * SEC)
+#define LAST_HOLD    (200 * SEC)
+#define REST	     (330 * SEC) /* Unused paths rest by then. */
+#define USE_INTERVAL (2 * SEC)
+
+/* These networks have set-ups that are too rare for the short run. */
+static const unsigned rare[] = {223, 251, 327, 367, 522, 641, 838, 877, 1003,
+    1168, 1182, 1326, 1378, 1462, 1477, 1487, 1503, 1517, 1600, 1773, 1930,
+    2171, 2197, 2329, 2397, 2525, 2547, 2782, 2848, 3037, 3107, 3120, 3305,
+    3442, 3737, 4127, 4684, 5353, 5753, 5827, 6837, 8139, 8392, 9982, 84003};
 
 enum fault { NO_TUNNEL, NOT_BEST, DECLARED_FAILED, FAULTS };
 static const char *const ways[] = {"none", "TCP", "relayed", "direct"};
@@ -47,6 +59,8 @@ struct run {
 	bool apart[WORLD_HOSTS][WORLD_HOSTS];
 	enum way way[WORLD_HOSTS][WORLD_HOSTS]; /* at the last look */
 	enum way before[WORLD_HOSTS][WORLD_HOSTS]; /* at the one before it */
+	bool uses[WORLD_HOSTS][WORLD_HOSTS]; /* the first sends to the second */
+	bool rests;
 	bool bad;
 };
 
@@ -134,8 +148,14 @@ print_demand(const struct run *r)
 static void
 step(struct run *r)
 {
+	const bool is_due = cluster_now(r->w.c) % USE_INTERVAL < TICK_INTERVAL;
 	const struct flow *f;
+	unsigned a, b;
 
+	for (a = 0; a < r->w.n && is_due; a++)
+		for (b = 0; b < r->w.n; b++)
+			if (r->uses[a][b] && !r->w.host[a].away)
+				host_traffic(r->w.c, a, b, true);
 	for (f = r->w.flow; f < r->w.flow + r->w.nflows; f++)
 		host_traffic(r->w.c, f->from, f->to, f->answered);
 	run_for(r->w.c, TICK_INTERVAL);
@@ -160,6 +180,10 @@ look_at_pair(struct run *r, unsigned a, unsigned b, struct lack *lack)
 		say(r, "*** tunnel: host%u and host%u: %s", a, b, ways[now]);
 	r->before[a][b] = was;
 	r->way[a][b] = now;
+	if (!r->uses[a][b] && !r->uses[b][a] &&
+	    (host_is_on_demand(r->w.c, a, b) ||
+		host_is_on_demand(r->w.c, b, a)))
+		return;
 	lack->tunnel |= dark;
 	lack->best |= has < best;
 	if ((dark && age > TUNNEL_TIMEOUT) ||
@@ -226,6 +250,37 @@ start(struct run *r)
 	}
 }
 
+/* Let the paths rest, or not, and choose the pairs that are used from then on. */
+static void
+choose_uses(struct run *r)
+{
+	const int64_t until =
+	    cluster_now(r->w.c) +
+	    (r->phase > 0 && world_chance(&r->w, 50) ? REST : 0);
+	unsigned a, b;
+
+	memset(r->uses, 0, sizeof(r->uses));
+	while (cluster_now(r->w.c) < until)
+		step(r);
+	for (a = 0; a < r->w.n; a++)
+		for (b = 0; b < r->w.n; b++)
+			r->uses[a][b] = a != b &&
+					r->w.host[a].role != ROLE_SERVER &&
+					r->w.host[b].role != ROLE_SERVER &&
+					world_chance(&r->w, 30);
+}
+
+static bool
+is_rare(uint64_t seed)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(rare) / sizeof(rare[0]); i++)
+		if (rare[i] == seed)
+			return true;
+	return false;
+}
+
 /* Hosts that were apart until the event have an excuse until the next one. */
 static void
 change(struct run *r)
@@ -248,9 +303,13 @@ change(struct run *r)
 static void
 run_seed(struct totals *t, uint64_t seed, unsigned verbose)
 {
-	struct run r = {.totals = t, .seed = seed, .verbose = verbose};
+	struct run r = {.totals = t,
+	    .seed = seed,
+	    .verbose = verbose,
+	    .rests = seed % 2 == 1 && !is_rare(seed)};
 	const struct hosts_config cfg = {.seed = seed,
 	    .level = verbose > 0 ? LOG_L_DEBUG : LOG_L_INFO,
+	    .rest_above = r.rests ? 1 : 0,
 	    .log = on_line,
 	    .arg = &r};
 
@@ -260,6 +319,8 @@ run_seed(struct totals *t, uint64_t seed, unsigned verbose)
 	if (verbose > 1)
 		hosts_trace(r.w.c, stdout);
 	for (r.phase = 0; r.phase <= EVENTS && !r.bad; r.phase++) {
+		if (r.rests)
+			choose_uses(&r);
 		if (r.phase == 0)
 			start(&r);
 		else
@@ -316,18 +377,15 @@ main(int argc, char **argv)
 {
 	static const unsigned seeds[] = {
 	    [SIM_SHORT] = 200, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
-	/* These networks have set-ups that are too rare for the short run. */
-	static const unsigned rare[] = {223, 251, 327, 367, 522, 641, 838, 877,
-	    1003, 1168, 1182, 1326, 1378, 1462, 1477, 1487, 1503, 1517, 1600,
-	    1773, 1930, 2171, 2197, 2329, 2397, 2525, 2547, 2782, 2848, 3037,
-	    3107, 3120, 3305, 3442, 3737, 4127, 4684, 5353, 5753, 5827, 6837,
-	    8139, 8392, 9982};
 	struct totals t = {.seeds = 0};
+	const char *count = getenv("NETWORKS");
 	struct sim_options o;
-	unsigned k;
+	unsigned k, n;
 
 	sim_options(argc, argv, &o);
-	for (k = 0; k < (o.verbose > 0 ? 1 : seeds[o.length]); k++)
+	n = count != NULL ? (unsigned)strtoul(count, NULL, 10)
+			  : seeds[o.length];
+	for (k = 0; k < (o.verbose > 0 ? 1 : n); k++)
 		run_seed(&t, o.seed + k, o.verbose);
 	if (o.verbose == 0 && o.length == SIM_SHORT)
 		for (k = 0; k < sizeof(rare) / sizeof(rare[0]); k++)

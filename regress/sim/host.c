@@ -170,11 +170,12 @@ on_save(const struct state *s)
 {
 	struct host *h = host_current->host;
 
-	if (host_current->c->lean)
+	if (host_current->c->lean || host_current->skips_saves)
 		return 0;
 	free(h->text);
 	h->text = state_format(s, &h->textlen);
 	sim_assert(h->text != NULL);
+	host_current->saved_bytes += h->textlen;
 	return 0;
 }
 
@@ -543,6 +544,7 @@ host_record(struct node *n, const union priv_msg *m)
 		mesh_counters(mesh, now, &m->counters);
 		break;
 	case PRIV_STAT:
+		n->readings += (m->stat.flags & PRIV_STAT_LAST) != 0;
 		mesh_stat(mesh, now, &m->stat);
 		break;
 	default:
@@ -585,6 +587,9 @@ host_take(struct node *n, struct parcel *p)
 	case P_ASK:
 		kernel_take(n);
 		return;
+	case P_TRAPPED:
+		mesh_trapped(m, now, &p->dst.ip);
+		break;
 	case P_LINKS:
 		kernel_net(n);
 		return;
@@ -667,6 +672,8 @@ host_new(struct cluster *c, unsigned i)
 						: DEF_HOLD_DOWN;
 	h->conf.forget_after = cfg->forget_after != 0 ? cfg->forget_after
 						      : DEF_FORGET;
+	h->conf.rest_above = cfg->rest_above != 0 ? cfg->rest_above
+						  : DEF_REST_ABOVE;
 	h->change = cfg->change;
 	h->counters = cfg->counters;
 	host_key(c, i, 0, h->pubkey);

@@ -41,6 +41,7 @@ struct hosts_config {
 	bool keeps_rules; /* a restart keeps the signed access rules */
 	uint32_t forget_after; /* seconds, 0: the default */
 	uint32_t hold_down; /* seconds, 0: the default */
+	uint16_t rest_above; /* 0: the default */
 	enum log_level level; /* the least severe level that is logged */
 	/* Hooks; NULL: none. They may look and must not call the simulator,
 	 * except that packet() may send for a member that the test plays. */
@@ -120,6 +121,8 @@ void hosts_trace(struct cluster *c, FILE *to);
 /* The path of a tunnel, from worst to best. */
 enum way { WAY_NONE, WAY_TCP, WAY_RELAYED, WAY_DIRECT };
 enum way host_way(struct cluster *c, unsigned i, unsigned j);
+/* Does host i let its path to host j rest while it is idle? */
+bool host_is_on_demand(struct cluster *c, unsigned i, unsigned j);
 
 static inline enum way
 better(enum way a, enum way b)

@@ -245,6 +245,17 @@ host_way(struct cluster *c, unsigned i, unsigned j)
 	return tunnel_way(c, i, j);
 }
 
+bool
+host_is_on_demand(struct cluster *c, unsigned i, unsigned j)
+{
+	struct swim *s = cluster_node(c, i)->s;
+	const char *name = cluster_node(c, j)->name;
+	const struct member *m =
+	    s == NULL ? NULL : member_find(swim_members(s), name, strlen(name));
+
+	return m != NULL && peers_is_on_demand(m);
+}
+
 int
 host_route(struct cluster *c, unsigned i, const struct ipaddr *a)
 {

@@ -332,6 +332,7 @@ take_request(struct cluster *c, struct node *n, struct parcel *p)
 	size_t len;
 	int64_t us;
 
+	n->stream_bytes_in += p->len + CIPHER_OVERHEAD + STREAM_HEADERS;
 	if (node_is_host(n))
 		host_request(n, &from, p, &reply, &len);
 	else
@@ -342,6 +343,7 @@ take_request(struct cluster *c, struct node *n, struct parcel *p)
 		return;
 	}
 	n->stream_bytes += len + CIPHER_OVERHEAD + STREAM_HEADERS;
+	asker->stream_bytes_in += len + CIPHER_OVERHEAD + STREAM_HEADERS;
 	us = segment(c, n, asker);
 	if (net_is_cut(c, n, asker) || us == NEVER) {
 		free(reply);

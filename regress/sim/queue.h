@@ -18,10 +18,11 @@ enum parcel_kind {
 	P_REQUEST,
 	P_REPLY,
 	P_FAILED,
-	P_ASK, /* this and the next five stay within a host */
+	P_ASK, /* this and the next six stay within a host */
 	P_TELL,
 	P_NAME,
 	P_LINKS,
+	P_TRAPPED, /* WireGuard has sent to the gossip port on loopback */
 	P_CARRY_ENDED,
 	P_CARRY_CHECK,
 	P_WIREGUARD, /* these are for underlay.c */

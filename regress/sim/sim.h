@@ -109,6 +109,10 @@ struct node {
 	unsigned joins, failed, left, suspected, refuted; /* events counted */
 	/* sent; bytes of IP packets */
 	uint64_t packets, bytes, streams, stream_bytes;
+	uint64_t stream_bytes_in;
+	uint64_t saved_bytes; /* of all its state files */
+	unsigned readings; /* of the counters of all its peers */
+	bool skips_saves; /* it is never started again */
 	uint64_t sent; /* with routers: all packets, WireGuard's too */
 	/* With routers: the bytes of the IPv4 packets that it sent and received. */
 	uint64_t traffic[TRAFFIC_KINDS];

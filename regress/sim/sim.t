@@ -48,7 +48,7 @@ experiments() {
 		case $name:$LENGTH in
 		crash:* | lifeguard:* | spread:*) where=sim ;; # they reproduce papers
 		address:short) where=long ;; # minutes; e2e/overlay has its cases
-		address:* | chaos:* | heal:* | mass_failure:*) where="more" ;;
+		address:* | chaos:* | fleet:* | heal:* | mass_failure:*) where="more" ;;
 		*) where=check ;;
 		esac
 		[ "$where" != "$place" ] || echo "$name"

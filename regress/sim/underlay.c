@@ -153,6 +153,13 @@ underlay_send(struct node *n, uint32_t what)
 
 	n->sent++;
 	p->from = p->to = n->i;
+	if (p->kind == P_WIREGUARD && ipaddr_is_loopback(&p->dst.ip) &&
+	    p->dst.port == SIM_PORT) {
+		p->kind = P_TRAPPED;
+		p->life = n->life;
+		queue_put(&c->q, what, c->now);
+		return;
+	}
 	if (p->kind == P_WIREGUARD && ipaddr_is_loopback(&p->dst.ip)) {
 		send_carried(n, what);
 		return;

@@ -150,6 +150,12 @@ on_failed(uint32_t id, int error, const char *why)
 	rearm();
 }
 
+static void
+on_trapped(const struct ipaddr *at)
+{
+	mesh_trapped(g.mesh, now(), at);
+}
+
 static bool
 is_member_addr(const struct ipaddr *ip)
 {
@@ -385,7 +391,7 @@ start_net(void)
 	    .overlay = g.conf.overlay,
 	    .connects = connects,
 	    .handler = {on_packet, on_batch_done, on_request, on_reply,
-		on_failed},
+		on_failed, on_trapped},
 	    .known = is_member_addr,
 	    .key = key_for,
 	};

@@ -153,9 +153,9 @@ policy_endpoint(struct policy_env *e, const struct want *w)
 	if (w->passive && ip->len == 0)
 		return 0;
 	/* Other ports on loopback belong to services that trust local senders. */
-	if (ip->len == 4 && ipaddr_is_loopback(ip) &&
-	    e->pol->fallback_port != 0 &&
-	    w->w.endpoint.port == e->pol->fallback_port)
+	if (ip->len == 4 && ipaddr_is_loopback(ip) && w->w.endpoint.port != 0 &&
+	    (w->w.endpoint.port == e->pol->fallback_port ||
+		w->w.endpoint.port == e->pol->cluster_port))
 		return 0;
 	if (!check_endpoint(&w->w.endpoint))
 		return -EDESTADDRREQ;

@@ -476,6 +476,10 @@ test_endpoint_of_the_carrier(void **state)
 	assert_int_equal(try_endpoint("::1", 40000), -EDESTADDRREQ);
 	assert_int_equal(try_endpoint("224.0.0.1", 40000), -EDESTADDRREQ);
 	pol.fallback_port = 0;
+	assert_int_equal(try_endpoint("127.1.202.108", 0), -EDESTADDRREQ);
+	pol.cluster_port = 7946;
+	assert_int_equal(try_endpoint("127.1.202.108", 7946), 0);
+	assert_int_equal(try_endpoint("::1", 7946), -EDESTADDRREQ);
 }
 
 static void

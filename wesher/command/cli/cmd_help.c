@@ -30,7 +30,7 @@ static const struct {
 	O_CLUSTER_PORT, O_WIREGUARD_PORT, O_EXCLUSIVE_NET, O_OVERLAY_ADDR,
 	O_ALLOW_STATIC)},
     {"Interface and tunnels", OPTIONS(O_INTERFACE, O_MTU, O_KEEPALIVE,
-	O_HOLD_DOWN, O_FORGET_AFTER, O_KEEP_INTERFACE)},
+	O_REST_ABOVE, O_HOLD_DOWN, O_FORGET_AFTER, O_KEEP_INTERFACE)},
     {"This host", OPTIONS(O_METRICS, O_LOG_LEVEL, O_USER)}};
 /* clang-format on */
 #define GROUPS (sizeof(groups) / sizeof(groups[0]))

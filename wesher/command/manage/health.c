@@ -81,6 +81,7 @@ any_member_pings(const struct icmp_echo *echo, const json_t *status)
 	     i++)
 		n += reply_is(m, "state", "alive") &&
 		     !reply_has_text(m, "why") &&
+		     !reply_is(m, "path", "resting") &&
 		     (!needs_psk || reply_is_true(m, "psk")) &&
 		     ipaddr_parse(
 			 reply_raw(m, "overlay"), &targets[n].overlay) == 0 &&

@@ -149,6 +149,10 @@ const struct opt opts[NOPTS] = {
 	"a number of seconds from 0 to 65535",
 	"interval of WireGuard's keepalives (0: off)", IN_CONF(keepalive),
 	.max = 65535},
+    [O_REST_ABOVE] = {"rest-above", "NUMBER", 0, NULL,
+	"a number from 0 to 65535",
+	"let idle paths rest with more members behind NAT than this (20)",
+	IN_CONF(rest_above), .max = 65535},
     [O_HOLD_DOWN] = {"hold-down", "TIME", 0, NULL,
 	"a number of seconds from 0 to 86400, or like 10m or 1h",
 	"how long to keep the working tunnel of a member that failed or left "

@@ -37,6 +37,7 @@ conf_defaults(struct conf *c)
 	c->cluster_port = DEF_CLUSTER_PORT;
 	c->wireguard_port = DEF_WIREGUARD_PORT;
 	c->relay.rate = DEF_RELAY_RATE;
+	c->rest_above = DEF_REST_ABOVE;
 	c->hold_down = DEF_HOLD_DOWN;
 	c->forget_after = DEF_FORGET;
 	ipnet_parse(DEF_OVERLAY_NET, &c->overlay);

@@ -31,6 +31,7 @@ bool
 member_lacks_tunnel(const json_t *m)
 {
 	return reply_is(m, "state", "alive") &&
+	       !reply_is(m, "path", "resting") &&
 	       (reply_has_text(m, "why") || !reply_has_number(m, "handshake"));
 }
 

@@ -10,6 +10,8 @@
  * stopped. All targets together get about one try a second. The few that failed
  * last are exempt from that limit, as they are the likeliest to return.
  */
+#include <sys/param.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,12 +34,14 @@
 #define JOIN_TIMEOUT  (300 * US_PER_S)
 #define SLOT_LENGTH_S 64
 /* A member is tried at its announced address and at its further ones. */
-#define ADDRS_MAX	    (1 + STATE_EXTRA_ADDRS_MAX)
-#define RETRIED_MEMBERS_MAX 3
+#define ADDRS_MAX	     (1 + STATE_EXTRA_ADDRS_MAX)
+#define RETRIED_MEMBERS_MAX  3
+#define TICKET_HOST_KEPT_MIN 300 /* s */
 
 struct entry {
 	struct state_node node; /* its metadata hold the admission */
 	int64_t failed; /* when it failed, by the monotonic clock */
+	int64_t forget_at;
 	/* The time of its last turn, or when it was added. */
 	int64_t last_turn_at;
 	/* Time to the next turn, in 1/1000 of the interval. */
@@ -196,7 +200,7 @@ due_at(const struct failed_members *f, unsigned i)
 	const struct entry *e = f->e[i];
 
 	if (e->node.is_unverified)
-		return e->failed + f->forget_after;
+		return e->forget_at;
 	/* When memory is short, the end of a join may never be reported. */
 	if (is_joining(e))
 		return e->last_turn_at + JOIN_TIMEOUT;
@@ -238,6 +242,20 @@ entry_new(const struct state_node *n)
 	return NULL;
 }
 
+/*
+ * A ticket's host may have been made for one job. It is remembered for as long as it was a
+ * member, so the list has about as many such hosts as run at a time. Returns seconds.
+ */
+static int64_t
+time_to_keep(const struct failed_members *f, const struct state_node *n)
+{
+	const int64_t lifetime = MAX(
+	    n->failed - n->ticket_used, TICKET_HOST_KEPT_MIN);
+
+	return MIN(f->forget_after / US_PER_S,
+	    n->ticket_used != 0 ? lifetime : INT64_MAX);
+}
+
 bool
 failed_add(struct failed_members *f, int64_t now, int64_t wall,
     const struct state_node *n)
@@ -246,7 +264,7 @@ failed_add(struct failed_members *f, int64_t now, int64_t wall,
 	int64_t age = n->failed < wall ? wall - n->failed : 0;
 	struct entry *e;
 
-	if (age >= f->forget_after / US_PER_S || strcmp(n->name, f->self) == 0)
+	if (age >= time_to_keep(f, n) || strcmp(n->name, f->self) == 0)
 		return false;
 	(void)failed_drop(f, n->name);
 	if ((n->is_unverified && failed_count_targets(f) == FAILED_MAX) ||
@@ -254,6 +272,7 @@ failed_add(struct failed_members *f, int64_t now, int64_t wall,
 		return false;
 	make_room(f, &n->addr.ip);
 	e->failed = now - age * US_PER_S;
+	e->forget_at = e->failed + time_to_keep(f, n) * US_PER_S;
 	e->last_turn_at = now + 1;
 	/* Spread the first turns over the interval: many may fail at once. */
 	e->wait_permille = random_u32() % 1000;
@@ -363,7 +382,7 @@ failed_tick(struct failed_members *f, int64_t now, int64_t wall)
 	for (i = f->n; i-- > 0;)
 		if (due_at(f, i) > now)
 			continue;
-		else if (now - f->e[i]->failed >= f->forget_after)
+		else if (now >= f->e[i]->forget_at)
 			remove_entry(f, i);
 		else
 			take_turn(f, f->e[i], now, slot);

@@ -139,6 +139,10 @@ void reconnect_fail_missing(struct join *join);
 const struct state_node *
 reconnect_next_absent(const struct join *join, size_t *i, int64_t *since);
 unsigned reconnect_count_absent(const struct join *join);
+/* Returns when the host with these metadata joined, if it has nothing but a ticket for many
+ * hosts; else 0. */
+int64_t ticket_used_at(
+    const struct state *state, const char *name, const uint8_t *b, size_t len);
 
 /* Stop trying a saved or failed member. Returns false if none has that name. */
 bool reconnect_forget(struct join *join, const char *name);

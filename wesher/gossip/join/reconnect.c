@@ -164,6 +164,24 @@ reconnect_seed_saved(struct join *join, int64_t now)
 	return n;
 }
 
+int64_t
+ticket_used_at(
+    const struct state *state, const char *name, const uint8_t *b, size_t len)
+{
+	const struct record_set *records = &state->mesh.records;
+	const struct record *ticket;
+	struct meta meta;
+
+	if (meta_decode(b, len, &meta) == -1 ||
+	    meta.record.kind != RECORD_BY_TICKET ||
+	    record_set_name(records, name) != NULL)
+		return 0;
+	ticket = record_set_ticket(records, meta.record.number);
+	return ticket != NULL && ticket_is_single_use(ticket)
+		   ? 0
+		   : (int64_t)meta.record.time;
+}
+
 static void
 add_failed(struct join *join, const struct state_node *saved, int64_t failed)
 {
@@ -171,6 +189,7 @@ add_failed(struct join *join, const struct state_node *saved, int64_t failed)
 
 	n.addr = reconnect_addr(join, saved);
 	n.failed = failed;
+	n.ticket_used = ticket_used_at(join->state, n.name, n.meta, n.metalen);
 	(void)failed_add(
 	    join->failed, join->self->now, self_wall(join->self), &n);
 }
@@ -333,8 +352,7 @@ member_failed(struct join *join, const struct member *mb)
 	if (n.is_unverified)
 		n.since = 0;
 	n.has_left = mb->state == MEMBER_LEFT;
-	n.failed = self_wall(join->self);
-	(void)failed_add(join->failed, join->self->now, n.failed, &n);
+	add_failed(join, &n, self_wall(join->self));
 }
 
 /* Returns true if the member was being tried. */

@@ -185,6 +185,10 @@ on_event(void *arg, const struct swim_event *ev)
 		routers_member_event(&m->routes, ev);
 		peers_forget(m->self.peers, m->self.now, ev->m, m->forgetting);
 		tcp_path_forget(&m->nat, ev->m);
+		if (ticket_used_at(&m->state, ev->m->name, member_meta(ev->m),
+			ev->m->metalen) != 0)
+			unreachable_drop_name(
+			    &m->state.unreachable, ev->m->name);
 		break;
 	case SWIM_EV_CONFLICT:
 	case SWIM_EV_SELF_CONFLICT:
@@ -308,6 +312,18 @@ on_same_key(void *arg, const struct member *mb, const struct slice *meta)
 }
 
 static bool
+is_mass_update(void *arg, const struct member *mb, const struct slice *meta)
+{
+	const struct mesh *m = arg;
+	struct meta known, received;
+
+	return m->conf->admission == ADMISSION_REQUIRE &&
+	       meta_decode(member_meta(mb), mb->metalen, &known) == 0 &&
+	       meta_decode(meta->p, meta->len, &received) == 0 &&
+	       meta_differs_only_in_mesh_state(&known, &received);
+}
+
+static bool
 on_is_local(void *arg, const struct ipaddr *ip)
 {
 	const struct mesh *m = arg;
@@ -320,7 +336,7 @@ static bool
 has_tunnel(void *arg, const struct member *mb)
 {
 	(void)arg;
-	return peers_connected(mb);
+	return peers_connected(mb) && !peers_is_on_demand(mb);
 }
 
 const struct swim_ops member_events_ops = {
@@ -338,6 +354,8 @@ const struct swim_ops member_events_ops = {
     .may_list_members = may_list_members,
     .digest = on_digest,
     .has_tunnel = has_tunnel,
+    .is_mass_update = is_mass_update,
+    .is_on_demand = peers_is_on_demand,
     .tunnel_received = peers_path_received,
     .put_observation = put_observed,
     .got_observation = on_observed,

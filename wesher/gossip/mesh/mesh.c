@@ -53,7 +53,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	questions_init(&m->questions, &m->routes, &m->problems);
 	m->probes.questions = &m->questions;
 	m->alive_at = m->sync_deadline = m->save.at = m->restore.until = NEVER;
-	m->changed_at = INT64_MIN / 2;
+	m->changed_at = m->save.allowed_at = INT64_MIN / 2;
 	return m;
 }
 
@@ -327,6 +327,14 @@ mesh_relay_report(struct mesh *m, int64_t now, const struct relay_counters *c)
 {
 	m->self.now = now;
 	relay_server_report(&m->nat, c);
+}
+
+void
+mesh_trapped(struct mesh *m, int64_t now, const struct ipaddr *at)
+{
+	m->self.now = now;
+	if (m->self.peers != NULL && !m->self.leaving)
+		peers_trapped(m->self.peers, now, at);
 }
 
 void

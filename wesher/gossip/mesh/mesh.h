@@ -103,6 +103,7 @@ void mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len);
 void mesh_failed(
     struct mesh *m, int64_t now, uint32_t id, int error, const char *why);
+void mesh_trapped(struct mesh *m, int64_t now, const struct ipaddr *at);
 void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
     const struct ipaddr *addrs, size_t n, const char *why);
 

@@ -21,7 +21,7 @@ own_caps(const struct mesh *m)
 		caps |= META_BOUND_GOSSIP;
 	/* Packets from a bound interface cannot go into tunnels. */
 	if (m->conf->bind_iface[0] == '\0')
-		caps |= META_SUPPORTS_NAT | META_PATHS;
+		caps |= META_SUPPORTS_NAT | META_PATHS | META_RESTS;
 	if (m->self.behind_nat && !m->self.tunnel_only)
 		caps |= META_SHIELDED;
 	if (m->nat.inbound.is_partial)
@@ -76,6 +76,13 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	return n > 0 ? (size_t)n : 0;
 }
 
+static void
+choose_resting(struct mesh *m)
+{
+	peers_choose_resting(m->self.peers, m->self.now,
+	    !check_is_zero(m->routes.own.digest, sizeof(m->routes.own.digest)));
+}
+
 void
 own_meta_hook(void *arg)
 {
@@ -84,6 +91,7 @@ own_meta_hook(void *arg)
 	size_t len = own_meta_encode(m, buf);
 
 	swim_set_meta(m->self.swim, m->self.now, buf, len);
+	choose_resting(m);
 }
 
 /* Warn once about the online Go members that cannot read the v0.3 dialect. */
@@ -120,6 +128,7 @@ own_meta_members_changed(struct mesh *m)
 	struct peers_dialects d;
 	enum meta_dialect want;
 
+	choose_resting(m);
 	peers_dialects(m->self.peers, &d);
 	want = d.v02 > 0 && d.v03 == 0 ? META_V02 : META_V03;
 	if (d.v02 > 0 && d.v03 > 0)

@@ -4,6 +4,8 @@
  * were checked when they arrived, and state/state.c checks them again when it
  * reads the file.
  */
+#include <sys/param.h>
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,9 @@
  */
 #define SAVE_DELAYS_MAX	    3
 #define SAVE_RETRY_INTERVAL (30 * US_PER_S)
+/* After a burst, saves that can wait are this far apart, to spare the disk. */
+#define SAVE_BURST    120
+#define SAVE_INTERVAL (30 * US_PER_S)
 /*
  * An unchanged member list is saved again after this time, or after an eighth
  * of --forget-after if that is longer.
@@ -180,7 +185,11 @@ save_now(struct mesh *m, int64_t now)
 		if (m->save.failed)
 			log_info("the state can be saved again\tevent=saved");
 		m->state.usage.saved = m->state.usage.own;
-		m->save = (struct save){.at = NEVER, .done_at = now};
+		m->save = (struct save){.at = NEVER,
+		    .done_at = now,
+		    .allowed_at = earlier(now + SAVE_INTERVAL,
+			MAX(m->save.allowed_at + SAVE_INTERVAL,
+			    now - SAVE_BURST * SAVE_INTERVAL))};
 		m->state.devices.unsaved = false;
 		key_rotation_saved(&m->trust);
 		return;
@@ -205,4 +214,6 @@ save_hook(void *arg, enum save_when when)
 		save_soon(m, m->self.now);
 	else
 		m->save.at = m->self.now;
+	if (m->save.at < m->save.allowed_at)
+		m->save.at = m->save.allowed_at;
 }

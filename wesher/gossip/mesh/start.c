@@ -215,6 +215,8 @@ start_peers(struct mesh *m)
 	    .adopted = m->self.adopted.tunnels > 0,
 	    .supports_paths = m->conf->bind_iface[0] == '\0',
 	    .refuses_tunnel_gossip = m->conf->bind_addr.len != 0,
+	    .rest_above = m->conf->rest_above,
+	    .cluster_port = m->conf->cluster_port,
 	    .allow_static = m->conf->allow_static,
 	    .psk_id = m->conf->psk_id,
 	    .writes_hosts = !m->conf->no_etc_hosts,
@@ -240,6 +242,7 @@ start_swim(struct mesh *m, int64_t now)
 	    .metalen = own_meta_encode(m, meta),
 	    .incarnation = first_incarnation(m),
 	    .max_members = MAX_PEERS,
+	    .rest_above = m->conf->rest_above,
 	    .overlay = m->conf->overlay,
 	    .connects = may_connect,
 	    .reported = member_view_store};

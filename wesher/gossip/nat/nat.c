@@ -108,6 +108,8 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 	nat->nat_path_changed |= m->tunnel_only;
 	nat->needs_ipv4_observer |= m->tunnel_only &&
 				    mapping_is_unconfirmed(nat);
+	if (m->tunnel_only)
+		swim_path_lost(self->swim, m);
 	if (m->tunnel_only || self->leaving ||
 	    (peers_joined_addr(m).ip.len == 0 && !m->answered))
 		return;

@@ -48,6 +48,8 @@ struct net_handler {
 	    uint32_t id, uint8_t type, const uint8_t *body, size_t len);
 	/* error is an errno, EPIPE for a close without an answer, or 0 if none fits. */
 	void (*failed)(uint32_t id, int error, const char *why);
+	/* WireGuard has sent to this loopback address: see peers_trapped(). May be NULL. */
+	void (*trapped)(const struct ipaddr *at);
 };
 
 struct net_config {

@@ -26,6 +26,7 @@
 #include "wesher/shared/lib/lib.h"
 #include "wesher/gossip/net/net_int.h"
 
+#define WG_INITIATION_LEN    148
 #define PACKET_MAX	     65536 /* a multiple of the page size */
 #define RECV_BATCH	     16 /* packets for one recvmmsg() */
 #define PACKETS_PER_WAKE     64
@@ -198,6 +199,11 @@ receive_packet(unsigned i)
 	struct ipport from;
 
 	pktinfo_read(m, &at);
+	if (net.cfg.handler.trapped != NULL && ipaddr_is_loopback(&at.ip) &&
+	    net.msg[i].msg_len == WG_INITIATION_LEN) {
+		net.cfg.handler.trapped(&at.ip);
+		return;
+	}
 	if (ipport_from_sockaddr(m->msg_name, m->msg_namelen, &from) == -1 ||
 	    !net_allows(&from, &at))
 		return;

@@ -62,8 +62,12 @@ start_hold(struct peers *ps, struct peer *p, enum peers_news news)
 	    .news = news,
 	    .left = has_left(p),
 	    .announced_leave = has_left(p) && news == PEERS_DIRECT,
+	    .was_resting = p->state == PATH_RESTING,
 	    .since = ps->now,
 	    .counters_due = ps->now};
+	if (p->hold.was_resting && p->m != NULL)
+		p->m->connected = true;
+	path_wake(ps, p, "the member is reported as gone");
 	tunnel_hold(ps, p);
 	peer_schedule(ps, p, &p->hold.check_at, ps->now);
 }
@@ -180,7 +184,7 @@ has_expired(const struct peers *ps, const struct peer *p)
 		return true;
 	if ((h->rx_increased ? ps->now - p->live.received_at : held) >= timeout)
 		return true;
-	return !h->left && !liveness_session_is_valid(ps, p);
+	return !h->left && !h->was_resting && !liveness_session_is_valid(ps, p);
 }
 
 static void

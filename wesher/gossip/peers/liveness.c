@@ -18,6 +18,7 @@
 #define STATS_INTERVAL_MAX	(4 * US_PER_S)
 /* Two keepalives are less than this, and the smallest TCP segment is not. */
 #define TRAFFIC_BYTES_MIN 80
+#define OWN_BYTES_MAX	  4000
 
 /* The kernel always reports all peers, so a large table is read less often. */
 static int64_t
@@ -105,7 +106,7 @@ liveness_reset(const struct peers *ps, struct peer *p, bool is_unused)
 	p->handshake = 0;
 	p->rx = p->tx = 0;
 	p->live = (struct liveness){is_unused ? ps->now : LONG_AGO, LONG_AGO,
-	    LONG_AGO, LONG_AGO, LONG_AGO};
+	    LONG_AGO, LONG_AGO, LONG_AGO, LONG_AGO};
 }
 
 bool
@@ -126,19 +127,42 @@ peers_is_unanswered(const struct member *m, int64_t since)
 	       p->live.sent_at >= since && p->live.traffic_at < since;
 }
 
+void
+peers_note_gossip(const struct member *m, int64_t now)
+{
+	if (m->udata != NULL)
+		((struct peer *)m->udata)->live.gossip_at = now;
+}
+
+/* May the new bytes be no more than a handshake, or messages of the daemons? */
+static bool
+is_own_traffic(const struct peer *p, const struct priv_stat *s)
+{
+	return s->rx + s->tx < p->rx + p->tx + OWN_BYTES_MAX &&
+	       (s->handshake != p->handshake ||
+		   p->live.gossip_at >= p->live.read_at - COUNTERS_AGE_MAX);
+}
+
 static void
 compare_counters(struct peers *ps, struct peer *p, const struct priv_stat *s)
 {
 	struct liveness *l = &p->live;
+	const bool is_own = is_own_traffic(p, s);
+	/* In a large mesh, gossip would keep some tunnel busy all the time. */
+	const bool counts = l->read_at != LONG_AGO &&
+			    !(is_own && ps->n > LARGE_MESH_THRESHOLD);
 
 	if (s->rx != p->rx && s->rx != 0) {
 		l->received_after = l->read_at;
 		l->received_at = ps->now;
 	}
-	if (l->read_at != LONG_AGO && s->rx >= p->rx + TRAFFIC_BYTES_MIN)
+	if (counts && s->rx >= p->rx + TRAFFIC_BYTES_MIN)
 		l->traffic_at = ps->now;
-	if (l->read_at != LONG_AGO && s->tx >= p->tx + TRAFFIC_BYTES_MIN)
+	if (counts && s->tx >= p->tx + TRAFFIC_BYTES_MIN)
 		l->sent_at = ps->now;
+	if (path_is_active(p) && p->path->type != PEERS_PATH_NONE && !is_own &&
+	    MAX(l->traffic_at, l->sent_at) == ps->now)
+		p->path->used_at = ps->now;
 	if (s->h.seq == ps->req.stats_seq)
 		l->read_at = ps->req.stats_at;
 	p->rx = s->rx;

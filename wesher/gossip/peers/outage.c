@@ -68,7 +68,8 @@ peers_advice(enum peers_cause cause)
 static int64_t
 down_since(const struct peer *p)
 {
-	if (p->why == PEER_OK && peers_connected(p->m))
+	if (p->why == PEER_OK &&
+	    (peers_connected(p->m) || p->state == PATH_RESTING))
 		return NEVER;
 	if (p->why == PEER_OK && path_is_active(p))
 		return p->path->lost_at;

@@ -222,8 +222,10 @@ path_up(struct peers *ps, struct peer *p, const char *why)
 	 * and then sent them to this endpoint. Change the nonce, so that their
 	 * replies are ignored.
 	 */
-	if (t->type == PEERS_PATH_NONE)
+	if (t->type == PEERS_PATH_NONE) {
 		t->nonce = ps->cfg.ops->random(ps->cfg.arg);
+		t->used_at = ps->now;
+	}
 	if (t->type == PEERS_PATH_NONE && !p->want.behind_nat)
 		paths_skip_backoff(ps);
 	path_tcp_cancel_race(ps, p);
@@ -305,10 +307,8 @@ path_yield(struct peers *ps, struct peer *p)
 	    "the member is searching");
 }
 
-/* How long this host waits before its first path search, so that the member can
- * search first. */
-static int64_t
-start_delay(const struct peers *ps, const struct peer *p, bool goes_first)
+int64_t
+path_start_delay(const struct peers *ps, const struct peer *p, bool goes_first)
 {
 	if (!p->want.behind_nat)
 		return 0;
@@ -329,15 +329,16 @@ path_restart(struct peers *ps, struct peer *p, bool goes_first)
 	t->endpoint = t->good_endpoint = (struct ipport){.port = 0};
 	t->tag = 0;
 	t->yields = 0;
-	t->search_at = ps->now + start_delay(ps, p, goes_first);
+	t->search_at = ps->now + path_start_delay(ps, p, goes_first);
 	path_punch_reset(ps, p);
 }
 
 struct path *
 path_get_or_alloc(struct peer *p)
 {
-	if (p->path == NULL && (p->path = calloc(1, sizeof(*p->path))) != NULL)
-		p->path->type = PEERS_PATH_NONE;
+	if (p->path == NULL && (p->path = malloc(sizeof(*p->path))) != NULL)
+		*p->path = (struct path){
+		    .type = PEERS_PATH_NONE, .used_at = LONG_AGO};
 	return p->path;
 }
 
@@ -456,6 +457,7 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 		path_stop(p);
 		return;
 	}
+	path_rest_update(ps, p);
 	if (p->want.relays && !old->want.relays)
 		paths_skip_backoff(ps);
 	if (p->want.relays &&
@@ -484,6 +486,9 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 bool
 path_needs_keepalive(const struct peers *ps, const struct peer *p)
 {
+	/* A keepalive to the endpoint of a resting path would wake it. */
+	if (p->state == PATH_RESTING)
+		return false;
 	return ps->cfg.behind_nat || ps->cfg.partly_reachable ||
 	       (!p->want.behind_nat && (path_bypasses_announced_addr(p) ||
 					   may_need_nat_mapping(ps, p)));

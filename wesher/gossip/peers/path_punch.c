@@ -53,6 +53,20 @@
 /* A timed punch is postponed by this delay while a check of the tunnel runs. */
 #define TIMED_PUNCH_DELAY (100 * US_PER_MS)
 
+/* A host with only private addresses may be behind NAT without knowing it yet. Its punch would
+ * be of no use, and could take the port that the router forwards to a neighbour. */
+static bool
+may_punch_outwards(const struct peers *ps)
+{
+	const struct endpoints *own = &ps->paths.own;
+	unsigned i;
+
+	for (i = 0; i < own->n; i++)
+		if (!ipaddr_is_private(&own->e[i].at.ip))
+			return true;
+	return ps->cfg.behind_nat;
+}
+
 void
 path_punch_selected(struct peers *ps, struct peer *p)
 {
@@ -60,7 +74,8 @@ path_punch_selected(struct peers *ps, struct peer *p)
 	const struct path_candidate *c;
 
 	for (c = all->list; c < all->list + all->n; c++)
-		if (c->selected)
+		if (c->selected &&
+		    (ipaddr_is_private(&c->at.ip) || may_punch_outwards(ps)))
 			ps->cfg.ops->punch(ps->cfg.arg, &c->at);
 }
 
@@ -283,6 +298,7 @@ recv_sync(struct peers *ps, struct peer *p, const struct path_message *m)
 {
 	struct path_punch *k = &p->path->punch;
 
+	check_session_flag(ps, p, m);
 	if (!k->awaits_sync || m->nonce != k->offer_nonce ||
 	    !may_punch(ps, &k->sync_limit_until, REQUESTED_PUNCH_INTERVAL,
 		REQUESTED_PUNCH_BURST))
@@ -360,7 +376,7 @@ path_punch_tick(struct peers *ps, struct peer *p)
 		    ((wall + TIMED_PUNCH_GAP_MIN) / TIMED_PUNCH_PERIOD + 1) *
 			TIMED_PUNCH_PERIOD;
 	if (path_is_direct(t) || p->hold.state == HOLD_ACTIVE ||
-	    send_offer(ps, p, NULL) ||
+	    p->state == PATH_RESTING || send_offer(ps, p, NULL) ||
 	    !may_punch(ps, &k->timed_limit_until, TIMED_PUNCH_INTERVAL,
 		TIMED_PUNCH_BURST))
 		return;

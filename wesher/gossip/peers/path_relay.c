@@ -253,6 +253,7 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	 * it needs no punch. */
 	if (m->flags & PATH_F_RENEW)
 		return;
+	path_wake(ps, p, "the member needs it");
 	/* Punch only towards a relay that has answered, since a forged address
 	 * may belong to a third party. */
 	if ((peer_addr_is_verified(relay) || peers_connected(relay->m)) &&

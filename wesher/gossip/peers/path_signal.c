@@ -187,6 +187,7 @@ path_send_ping(struct peers *ps, struct peer *p, uint16_t tag)
 	const struct ipport at = tunnel_addr(p);
 	struct path_message m;
 
+	p->live.gossip_at = ps->now;
 	/* The other end's kernel answers a trigger, even if its daemon is not
 	 * running. */
 	if (!path_can_ping(ps, p) ||
@@ -315,6 +316,11 @@ handle_message(struct peers *ps, struct peer *p, const struct ipport *from,
 		? !path_start(ps, p, false)
 		: !path_is_active(p))
 		return;
+	if (m->flags & PATH_F_NO_SESSION)
+		p->path->used_at = ps->now;
+	if (m->kind == PATH_ECHO || m->kind == PATH_OFFER ||
+	    m->kind == PATH_SYNC)
+		path_wake(ps, p, "the member needs it");
 	if (m->kind != PATH_SYNC) {
 		p->path->candidates.listed = m->endpoints;
 		p->path->candidates.listed_via_tunnel = ipaddr_eq(
@@ -337,6 +343,10 @@ peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
     const struct member *by, const struct path_message *m)
 {
 	struct peer *p = by->udata;
+	/* A reading lists all peers, and a publicly reachable member rarely moves. */
+	const bool is_routine = ps->n > LARGE_MESH_THRESHOLD &&
+				p->state == PATH_UP && !p->want.behind_nat &&
+				m->kind <= PATH_ECHO_REPLY;
 
 	ps->now = now;
 	if (memcmp(m->to, ps->cfg.self_key, WG_KEY_LEN) != 0)
@@ -344,7 +354,8 @@ peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
 	else if (p->want.supports_paths)
 		handle_message(ps, p, from, m);
 	/* The message may have come from a new endpoint. */
-	if (ipaddr_eq(&from->ip, &p->want.addr) || m->kind > PATH_SYNC)
+	if (!is_routine &&
+	    (ipaddr_eq(&from->ip, &p->want.addr) || m->kind > PATH_SYNC))
 		liveness_poll_in(ps, COUNTERS_AGE_MAX);
 	peer_send_requests(ps);
 }

@@ -85,8 +85,10 @@ step_waiting(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
+	if (path_rest_if_idle(ps, p))
+		return 0;
 	/* A search would change the counters that hold_down.c reads. */
-	if (p->hold.state == HOLD_ACTIVE)
+	if (p->hold.state == HOLD_ACTIVE && !p->hold.was_resting)
 		return SEARCH_INTERVAL_MIN;
 	return t->search_at > ps->now ? t->search_at - ps->now : 0;
 }
@@ -293,6 +295,7 @@ static const struct {
     [PATH_UP] = {step_up, "it is time to look for a better path"},
     [PATH_CHECKING] = {step_checking, "no answer has come"},
     [PATH_WAITING] = {step_waiting, "a search is due"},
+    [PATH_RESTING] = {path_rest, ""},
     [PATH_GREETING] = {step_greeting, "the member can be tried"},
     [PATH_DIALING] = {step_dialing, "no address has answered"},
     [PATH_REQUESTING] = {path_relay_request, "no relay is left to ask"},

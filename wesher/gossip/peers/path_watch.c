@@ -324,9 +324,12 @@ path_watch_counters_read(struct peers *ps, struct peer *p)
 		t->watch.since = ps->req.stats_at;
 		if (received && path_is_searching(p))
 			path_traffic_received(ps, p);
-		else if (p->state == PATH_UP)
+		else if (p->state == PATH_UP && !path_rest_if_idle(ps, p))
 			wait = watch_working_path(ps, p);
-		else if (p->state == PATH_WAITING)
+		else if (p->state == PATH_RESTING &&
+			 ipport_cmp(&p->endpoint, &t->endpoint) != 0)
+			path_event(ps, p, ON_IDLE, "WireGuard has roamed");
+		else if (p->state == PATH_WAITING || p->state == PATH_RESTING)
 			wait = POLL_INTERVAL_IDLE;
 		else if (p->state == PATH_CONNECTING &&
 			 ipaddr_is_loopback(&t->endpoint.ip))

@@ -238,6 +238,10 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 		/* The kernel's endpoint may be that of a trial. */
 		if (v->path != PEERS_PATH_NONE)
 			v->endpoint = p->path->good_endpoint;
+		if (p->state == PATH_RESTING) {
+			v->path = PEERS_PATH_RESTING;
+			v->endpoint = (struct ipport){.port = 0};
+		}
 		if (v->path == PEERS_PATH_RELAYED &&
 		    (relay = path_relay_of(ps, p)) != NULL)
 			v->relay = relay->m;

@@ -64,6 +64,8 @@ fill_wanted_tunnel(const struct peers_config *cfg, const struct member *m,
 	want->addr = meta->overlay;
 	want->is_static = meta->has_ext && meta->is_static;
 	want->restores = meta->caps & META_RESTORES;
+	want->rests = want->supports_paths && (meta->caps & META_RESTS) &&
+		      !(m->tunnel_only && want->refuses_tunnel_gossip);
 	want->link_id = meta->link;
 	want->is_go = !meta->has_ext;
 	want->attempt = meta->has_ext ? meta->attempt : 0;

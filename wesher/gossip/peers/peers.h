@@ -40,6 +40,7 @@ enum peers_path {
 	PEERS_PATH_LAN, /* direct, in a local network */
 	PEERS_PATH_RELAYED,
 	PEERS_PATH_TCP, /* over a TCP connection to a relay */
+	PEERS_PATH_RESTING, /* only in struct peer_view */
 	PEERS_PATH_NONE
 };
 
@@ -126,7 +127,8 @@ struct peers_config {
 	struct ipnet overlay;
 	struct ipaddr self_addr;
 	uint8_t self_key[WG_KEY_LEN];
-	uint16_t wgport;
+	uint16_t wgport, cluster_port;
+	unsigned rest_above; /* --rest-above */
 	bool adopted; /* the interface had peers when this host started */
 	bool behind_nat; /* no member can reach this host */
 	bool partly_reachable; /* some members cannot reach this host */
@@ -507,5 +509,21 @@ struct saved_owner {
 void peers_reserve_owners(struct peers *ps, int64_t now, size_t n);
 void peers_restore_owner(
     struct peers *ps, const struct saved_owner *o, int64_t since);
+
+/* Gossip with the member may have passed its tunnel. */
+void peers_note_gossip(const struct member *m, int64_t now);
+
+/* path_rest.c */
+
+/* Decide whether paths may rest, after a change of the members. has_offer means that this
+ * host offers routes or devices. */
+void peers_choose_resting(struct peers *ps, int64_t now, bool has_offer);
+/* A packet has come to the gossip port at this loopback address. */
+void peers_trapped(struct peers *ps, int64_t now, const struct ipaddr *at);
+/* Search for the member's path if it rests. */
+void peers_wake(struct peers *ps, int64_t now, const struct member *m);
+/* May the member's path rest, and does it? */
+bool peers_is_on_demand(const struct member *m);
+bool peers_is_resting(const struct member *m);
 
 #endif

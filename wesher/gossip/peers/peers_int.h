@@ -42,6 +42,7 @@ struct tunnel {
 	bool has_offer; /* the member offers subnet routes or devices */
 	bool shares_psk; /* both ends have the same --psk-file */
 	bool restores; /* see META_RESTORES */
+	bool rests; /* see META_RESTS */
 	bool is_go; /* the member runs Go wesher */
 	bool is_static; /* addr is from --overlay-addr, not from the name */
 };
@@ -112,6 +113,8 @@ struct hold_down {
 	bool left; /* the member left; false: it failed */
 	bool has_counters; /* they were read during the hold-down */
 	bool rx_increased; /* bytes were received during the hold-down */
+	/* If so, silence means nothing until a path was searched for. */
+	bool was_resting;
 	int64_t since; /* us: the start of the hold-down */
 	int64_t check_at; /* the next check; NEVER: none */
 	int64_t counters_due; /* the check needs counters newer than this */
@@ -191,6 +194,7 @@ struct liveness {
 	/* The latest bytes have arrived between these times. */
 	int64_t received_after, received_at;
 	int64_t traffic_at, sent_at; /* traffic was last received, and sent */
+	int64_t gossip_at; /* a message of the daemons has last passed */
 };
 
 /* Start afresh. is_unused means that the kernel's counters are zero. */
@@ -215,6 +219,7 @@ enum path_state {
 	PATH_UP, /* the tunnel works */
 	PATH_CHECKING, /* pinging, to see whether the tunnel still works */
 	PATH_WAITING, /* waiting for the next search of either end */
+	PATH_RESTING, /* waiting for a packet that needs the path */
 	PATH_GREETING, /* announcing this host to the member */
 	PATH_DIALING, /* trying the candidates that need no punching */
 	PATH_REQUESTING, /* asking a relay for a port */
@@ -240,6 +245,7 @@ enum path_event {
 	ON_LOSS,
 	ON_DOUBT,
 	ON_PROOF,
+	ON_IDLE,
 	ON_HURRY, /* a waiting step may be due earlier */
 	ON_THEIR_SEARCH,
 	ON_THEIR_TRIAL, /* the same while a worse path works */
@@ -480,6 +486,17 @@ const struct peer *path_relay_of(const struct peers *ps, const struct peer *p);
 bool path_relay_exists(const struct peers *ps, const struct peer *p);
 void path_relay_tick(struct peers *ps, struct peer *p);
 
+/* path_rest.c */
+
+/* Returns true if the path, which is up or waiting, has begun to rest. */
+bool path_rest_if_idle(struct peers *ps, struct peer *p);
+/* The step of PATH_RESTING. */
+int64_t path_rest(struct peers *ps, struct peer *p);
+/* Search for the path if it rests. */
+void path_wake(struct peers *ps, struct peer *p, const char *why);
+/* Follow a change of what the member announces. */
+void path_rest_update(struct peers *ps, struct peer *p);
+
 /* path_tcp.c */
 
 /* The step of PATH_CONNECTING. */
@@ -569,6 +586,7 @@ struct path {
 	int64_t lost_at; /* when the path was lost */
 	int64_t changed_at; /* when `type` or good_endpoint last changed */
 	int64_t warned_at; /* when an outage was last logged */
+	int64_t used_at; /* when a program last used the tunnel, or wanted to */
 	int64_t rtt; /* the last measured round trip; 0: unknown */
 	bool session_is_stale; /* the other end may have lost the session */
 	bool pings_pass; /* a ping was answered, so no firewall drops them */
@@ -607,6 +625,7 @@ struct paths {
 	struct endpoints own;
 	struct outer outer; /* the public endpoint in this host's metadata */
 	bool has_raced; /* TCP has raced against UDP to some relay */
+	bool rest; /* idle paths to members behind NAT may rest */
 	bool was_observed; /* a member has seen this host's WireGuard packets */
 	/* When this host last asked for its public endpoint, and last lost one. */
 	int64_t asked_endpoint_at, readdressed_at;
@@ -687,6 +706,9 @@ void path_lost(struct peers *ps, struct peer *p, const char *why);
 void path_skip_backoff(struct peers *ps, struct peer *p);
 /* The other end is searching: leave the endpoint alone for a while. */
 void path_yield(struct peers *ps, struct peer *p);
+/* How long this host waits before its first search, so that the member can search first. */
+int64_t
+path_start_delay(const struct peers *ps, const struct peer *p, bool goes_first);
 /*
  * Have wesher-policy set the endpoint. Unless ping_wait is 0, a ping is sent once
  * it is set, and the next step follows after ping_wait. Returns NEVER, so that
@@ -810,6 +832,7 @@ struct peer {
 	bool wanted;
 	bool applied; /* the kernel has the tunnel */
 	bool was_applied; /* the kernel had have.key at some time */
+	bool is_on_demand; /* its path rests while it is idle */
 
 	/* The kernel's counters, valid if has_stat. */
 	bool has_psk; /* the peer has a preshared key */

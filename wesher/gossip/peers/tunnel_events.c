@@ -68,7 +68,9 @@ tunnel_report_path(const struct peers *ps, const struct peer *p)
 	char buf[IPPORT_STRLEN];
 
 	ipport_str(&p->path->good_endpoint, buf);
-	if (p->path->type == PEERS_PATH_NONE)
+	if (p->state == PATH_RESTING)
+		event_sayf(&ev, "the path to %s rests", p->name);
+	else if (p->path->type == PEERS_PATH_NONE)
 		event_sayf(&ev, "the tunnel to %s has no path yet", p->name);
 	else if (p->path->type == PEERS_PATH_RELAYED)
 		event_sayf(&ev, "the tunnel to %s is relayed by %s", p->name,

@@ -12,7 +12,7 @@
 	(IN(WAITING) | IN(GREETING) | IN(REQUESTING) | IN(OFFERING))
 
 static const char *const names[PATH_STATES] = {"announced", "passive",
-    "initiating", "up", "checking", "waiting", "greeting", "dialing",
+    "initiating", "up", "checking", "waiting", "resting", "greeting", "dialing",
     "requesting", "relaying", "offering", "syncing", "punching", "connecting",
     "failed", "settling", "pausing", "switching"};
 
@@ -33,6 +33,7 @@ static const struct transition {
     {IN(UP), ON_HURRY, PATH_UP},
     {IN(WAITING), ON_HURRY, PATH_WAITING},
     {IN(CHECKING) | IN(FAILED), ON_DONE, PATH_WAITING},
+    {IN(UP) | IN(WAITING) | IN(RESTING), ON_IDLE, PATH_RESTING},
     /* The search. */
     {IN(UP) | IN(WAITING), ON_DONE, PATH_GREETING},
     {IN(GREETING), ON_DONE, PATH_DIALING},

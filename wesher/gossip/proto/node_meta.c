@@ -364,3 +364,21 @@ meta_decode_ext(const void *buf, size_t len, struct meta *out)
 	return len > 0 && may_have_extension(buf, len) &&
 	       meta_decode(buf, len, out) == 0 && out->has_ext;
 }
+
+bool
+meta_differs_only_in_mesh_state(const struct meta *a, const struct meta *b)
+{
+	struct meta copy;
+
+	memcpy(&copy, b, sizeof(copy));
+	copy.serial = a->serial;
+	copy.serial_at = a->serial_at;
+	if (memcmp(&copy, a, sizeof(copy)) == 0)
+		return false;
+	copy.rules = a->rules;
+	copy.expelled = a->expelled;
+	copy.key_since = a->key_since;
+	copy.nkeys = a->nkeys;
+	memcpy(copy.key_id, a->key_id, sizeof(copy.key_id));
+	return memcmp(&copy, a, sizeof(copy)) == 0;
+}

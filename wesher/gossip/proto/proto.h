@@ -437,6 +437,8 @@ enum meta_dialect {
 #define META_QUESTIONS	      0x10000 /* answers the questions of `wesher doctor` */
 #define META_RESTORES	      0x80000 /* has set its saved tunnels before its join */
 #define META_SUCCESSIONS      0x100000 /* keeps the successions of earlier keys */
+#define META_RESTS \
+	0x200000 /* lets idle paths rest, or supports members that do */
 
 /* The public WireGuard endpoint of a member behind NAT, as others see it. */
 struct outer {
@@ -495,6 +497,10 @@ struct meta {
  * Returns 0, or -1 if the buffer is unusable; *out is zero then.
  */
 int meta_decode(const void *buf, size_t len, struct meta *out);
+
+/* Do they differ in the access rules, the cluster keys or the expulsions, and in no more? */
+bool
+meta_differs_only_in_mesh_state(const struct meta *a, const struct meta *b);
 
 /* The signature of the member's admission, of either version; or zeros. */
 struct signature meta_admission(const struct meta *m);

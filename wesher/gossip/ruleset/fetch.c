@@ -102,7 +102,7 @@ rules_fetch_round(struct ruleset *rs)
 
 	for (i = 0; i < t->n && n < NOTICES_PER_ROUND; i++) {
 		mb = t->list[(first + i) % t->n];
-		if (!is_other_online_member(mb) ||
+		if (!is_other_online_member(mb) || peers_is_on_demand(mb) ||
 		    !member_rules_stamp(mb, &s) ||
 		    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
 			continue;

@@ -147,6 +147,7 @@ poll_rules_confirmations(struct ruleset *rs, struct name_list *lacking,
 			name_list_add(unfiltered, mb->name);
 		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
 			name_list_add(lacking, mb->name);
+			peers_wake(rs->self->peers, rs->self->now, mb);
 			rules_notify(rs, mb, true);
 		} else if (member_has_caps(mb, META_DEFAULT_DENY))
 			name_list_add(denying, mb->name);

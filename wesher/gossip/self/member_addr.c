@@ -107,10 +107,12 @@ tunnel_addr_from(const struct self *self, struct ipport *from)
 
 	if (ipnet_contains(&self->conf->overlay, &from->ip))
 		mb = peers_with_addr(self->peers, &from->ip);
-	if (mb != NULL)
-		member_ipport(mb, from);
-	else
+	if (mb == NULL) {
 		other_family_from(self, from);
+		return;
+	}
+	peers_note_gossip(mb, self->now);
+	member_ipport(mb, from);
 }
 
 const struct member *

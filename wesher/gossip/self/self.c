@@ -121,8 +121,16 @@ void
 self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
     size_t len)
 {
+	const struct member *mb =
+	    self->swim == NULL ? NULL
+			       : member_find_addr(swim_members(self->swim), to);
 	struct ipport at = *to;
 
+	/* Publicly reachable members tell it the same. */
+	if (mb != NULL && peers_is_resting(mb))
+		return;
+	if (mb != NULL)
+		peers_note_gossip(mb, self->now);
 	tunnel_addr_to(self, &at);
 	self->ops.send(&at, plain, len);
 }

@@ -11,6 +11,7 @@ const char *const tunnel_path_names[] = {[PEERS_PATH_DIRECT] = "direct",
     [PEERS_PATH_LAN] = "lan",
     [PEERS_PATH_RELAYED] = "relayed",
     [PEERS_PATH_TCP] = "tcp",
+    [PEERS_PATH_RESTING] = "resting",
     [PEERS_PATH_NONE] = "none"};
 
 const char *

@@ -7,6 +7,9 @@
 
 #include "wesher/gossip/swim/swim_int.h"
 
+#define RESTING_SUSPICION_MIN	(60 * SEC)
+#define RESTING_REFUTATION_WAIT (15 * SEC)
+
 static bool
 accuser_counts(const struct swim *s, const struct msg_accuse *a)
 {
@@ -76,6 +79,10 @@ suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
 		k = 0;
 	min = suspect_min(p->suspicion_mult, n, p->probe_interval);
 	max = min * p->suspicion_max_mult;
+	/* A member with few tunnels notices their loss only after 40 s without a keepalive. */
+	if (s->ops->is_on_demand(m) ||
+	    (m->tunnel_only && behind_nat_needs_news(s)))
+		min = min > RESTING_SUSPICION_MIN ? min : RESTING_SUSPICION_MIN;
 	if (suspect_start(&s->suspects, m,
 		member_hash(&s->t, a->from.p, a->from.len), k, min, max,
 		s->now) == -1)
@@ -175,6 +182,8 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	    leave ? "it has announced its leave"
 		  : "it has not refuted the suspicion");
 	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
+	if (behind_nat_needs_news(s))
+		behind_nat_forward_news(s, m);
 	unconfirmed_drop_outdated(s, m);
 	/*
 	 * Gossip may not tell a tunnel-only host that m has returned at a new
@@ -194,6 +203,8 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 static bool
 asks_for_refutation(struct swim *s, struct member *m)
 {
+	/* With few paths, gossip can also miss the suspect. */
+	const bool repeats = behind_nat_paths_may_rest(s);
 	struct member *via[PICK_MAX];
 	unsigned n;
 
@@ -201,10 +212,15 @@ asks_for_refutation(struct swim *s, struct member *m)
 	    m->incarnation == 0 || !limit_take(s, &s->limits.corrections) ||
 	    (n = pick_members(s, PICK_MAX, pick_is_heard, m, via)) == 0)
 		return false;
-	while (n-- > 0)
+	while (n-- > 0) {
 		gossip_send_accuse(
 		    s, &via[n]->at, m, MSG_SUSPECT, m->incarnation - 1);
-	suspect_extend(&s->suspects, m->suspicion, s->now + SEC);
+		if (repeats)
+			gossip_send_accuse(
+			    s, &via[n]->at, m, MSG_SUSPECT, m->incarnation);
+	}
+	suspect_extend(&s->suspects, m->suspicion,
+	    s->now + (repeats ? RESTING_REFUTATION_WAIT : SEC));
 	return true;
 }
 

@@ -5,6 +5,8 @@
 #include "wesher/gossip/swim/swim_int.h"
 
 #define ANNOUNCE_BURST_GAP (SEC / 4)
+/* By then most members have made the same update. */
+#define MASS_UPDATE_DURATION (5 * SEC)
 
 /*
  * The incarnation saturates at INCARNATION_MAX. Members with the extension then
@@ -170,15 +172,44 @@ swim_announce_all(struct swim *s, int64_t now)
 		announce_to(s, true);
 }
 
+/*
+ * Gossip would send each member's update a dozen times from every host. So each member
+ * gets it once, and a push/pull then brings the updates that have not arrived.
+ */
+static void
+announce_mass_update(struct swim *s)
+{
+	unsigned i;
+
+	s->inc = s->self->incarnation = next_incarnation(s->inc);
+	for (i = 0; i < s->t.n; i++) {
+		const struct member *m = s->t.list[i];
+
+		if (!m->is_self && m->state < MEMBER_DEAD && m->heard &&
+		    behind_nat_is_reachable(s, m))
+			gossip_send_alive(s, &m->at, s->self);
+	}
+	s->pushpull.next_at = earlier(
+	    s->pushpull.next_at, s->now + MASS_UPDATE_DURATION +
+				     swim_random(s, MASS_UPDATE_DURATION));
+}
+
 void
 swim_set_meta(struct swim *s, int64_t now, const uint8_t *meta, size_t len)
 {
+	const bool is_mass_update = s->ops->is_mass_update(
+	    s->arg, s->self, &(struct slice){meta, len});
+
 	swim_set_now(s, now);
 	if (len > MSG_META_MAX || member_set_meta(s->self, meta, len) == -1)
 		return;
 	announce_changed(s);
 	if (s->mode != SWIM_RUN)
 		return;
+	if (is_mass_update) {
+		announce_mass_update(s);
+		return;
+	}
 	/* At INCARNATION_MAX, members accept changes only first-hand. */
 	if (s->inc >= INCARNATION_MAX)
 		announce_to(s, true);

@@ -8,6 +8,8 @@
  * that it is suspected.
  */
 #define SUSPICION_SENDERS_MEAN 8
+/* On average, this many of them forward news to members whose paths rest. */
+#define FORWARDERS_MEAN 4
 /* RFC 4787 has a NAT router keep an idle mapping for this long. */
 #define MAPPING_LIFETIME (120 * US_PER_S)
 /* A keepalive comes 15 s after any packet, also after this host's passive one at 10 s.
@@ -47,6 +49,12 @@ behind_nat_is_reachable(const struct swim *s, const struct member *m)
 	return !m->tunnel_only || s->ops->has_tunnel(s->arg, m);
 }
 
+bool
+behind_nat_paths_may_rest(const struct swim *s)
+{
+	return s->ntunnel_only > SWIM_REST_UNTIL(s->rest_above);
+}
+
 /*
  * Only a publicly reachable host can count on keepalives. It sends none itself, and of
  * two hosts behind NAT one may send them all, so peers/ checks those tunnels.
@@ -56,12 +64,13 @@ behind_nat_host_is_up(const struct swim *s, const struct member *m)
 {
 	int64_t silence = s->self->tunnel_only ? SWIM_REKEY_SILENCE_MAX
 					       : KEEPALIVE_SILENCE_MAX;
-	/* Failed members behind NAT make this too small, which is the safe side. */
-	const int64_t reachable = (int64_t)swim_online(s) - s->ntunnel_only;
+	unsigned reachable = behind_nat_count_public(s);
 
+	/* Where paths rest, no other tunnel shows that this host is cut off. */
+	if (behind_nat_paths_may_rest(s))
+		reachable = (reachable + 1) / 2;
 	if (!m->tunnel_only)
-		silence = earlier(silence,
-		    (reachable > 1 ? reachable : 1) * PUBLIC_SILENCE_MAX);
+		silence = earlier(silence, reachable * PUBLIC_SILENCE_MAX);
 	return (s->self->tunnel_only || m->tunnel_only) &&
 	       s->ops->tunnel_received(m, s->now - silence);
 }
@@ -79,18 +88,46 @@ behind_nat_is_first_hand(
 }
 
 void
-behind_nat_forward_alive(struct swim *s, const struct member *m)
+behind_nat_forward(struct swim *s, const struct member *m)
 {
 	unsigned i;
 
 	if (s->ntunnel_only == 0 || s->self->tunnel_only ||
 	    !bucket_take(&s->spread, s->now / 1000))
 		return;
-	for (i = 0; i < s->t.n; i++)
-		if (s->t.list[i]->tunnel_only && s->t.list[i] != m &&
-		    s->t.list[i]->state < MEMBER_DEAD &&
-		    behind_nat_is_reachable(s, s->t.list[i]))
-			gossip_send_alive(s, &s->t.list[i]->at, m);
+	for (i = 0; i < s->t.n; i++) {
+		const struct member *to = s->t.list[i];
+
+		if (!to->tunnel_only || to == m || to->state >= MEMBER_DEAD ||
+		    !behind_nat_is_reachable(s, to))
+			continue;
+		if (m->state < MEMBER_DEAD)
+			gossip_send_alive(s, &to->at, m);
+		else if (m->bcast != NULL)
+			gossip_send(s, &to->at, m->bcast->msg, m->bcast->len);
+	}
+}
+
+/* Failed members behind NAT make this too small, which is the safe side. */
+unsigned
+behind_nat_count_public(const struct swim *s)
+{
+	const unsigned online = swim_online(s);
+
+	return online > s->ntunnel_only ? online - s->ntunnel_only : 1;
+}
+
+bool
+behind_nat_needs_news(const struct swim *s)
+{
+	return !s->self->tunnel_only && behind_nat_paths_may_rest(s);
+}
+
+void
+behind_nat_forward_news(struct swim *s, const struct member *m)
+{
+	if (swim_random(s, behind_nat_count_public(s)) < FORWARDERS_MEAN)
+		behind_nat_forward(s, m);
 }
 
 void

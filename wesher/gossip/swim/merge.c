@@ -268,9 +268,11 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	    s, m, MEMBER_ALIVE, direct ? "it says so" : "a member reports it");
 	if (!v->quiet)
 		gossip_alive(s, m, old >= MEMBER_DEAD);
-	if ((changed || old >= MEMBER_DEAD) &&
-	    ((direct && !v->stream) || behind_nat_is_first_hand(s, m, v)))
-		behind_nat_forward_alive(s, m);
+	if (behind_nat_needs_news(s) && !v->quiet)
+		behind_nat_forward_news(s, m);
+	else if ((changed || old >= MEMBER_DEAD) &&
+		 ((direct && !v->stream) || behind_nat_is_first_hand(s, m, v)))
+		behind_nat_forward(s, m);
 	unconfirmed_drop_outdated(s, m);
 	if (old == MEMBER_SUSPECT)
 		swim_emit(s, SWIM_EV_REFUTED, m, v, direct);
@@ -436,6 +438,22 @@ alive_new(struct swim *s, const struct msg_alive *a, const struct ipport *addr,
 	alive_apply(s, m, a, addr, v);
 }
 
+/* The signature makes a confirmation needless, and the member itself tells the others. */
+static bool
+take_mass_update(struct swim *s, struct member *m, const struct msg_alive *a,
+    const struct ipport *addr)
+{
+	const struct via quiet = {.quiet = true, .settled = true};
+
+	if (m->state != MEMBER_ALIVE ||
+	    !s->ops->is_mass_update(s->arg, m, &a->meta) ||
+	    s->ops->order(s->arg, m, &a->meta) <= 0)
+		return false;
+	alive_apply(s, m, a, addr, &quiet);
+	m->direct_inc = m->incarnation;
+	return true;
+}
+
 static void
 alive_admitted(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
@@ -455,6 +473,8 @@ alive_admitted(struct swim *s, struct member *m, const struct msg_alive *a,
 	else if (a->incarnation <= m->incarnation &&
 		 !alive_at_ceiling(m, a, addr, v))
 		alive_known(s, m, a, addr, v);
+	else if (take_mass_update(s, m, a, addr))
+		return;
 	else if (m->metalen > 0 && !merge_same_meta(m, &a->meta) &&
 		 report_needs_confirmation(m, v))
 		unconfirmed_alive(s, m, a);

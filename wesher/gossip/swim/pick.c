@@ -9,8 +9,7 @@
 bool
 pick_is_alive(const struct swim *s, const struct member *m)
 {
-	(void)s;
-	return m->state == MEMBER_ALIVE;
+	return m->state == MEMBER_ALIVE && !s->ops->is_on_demand(m);
 }
 
 bool

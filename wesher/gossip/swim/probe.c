@@ -4,6 +4,8 @@
  * holder of the cluster key can send an ack, so only the random sequence number
  * counts. An answer must not go to an address that the sender made up.
  */
+#include <sys/param.h>
+
 #include <string.h>
 
 #include "wesher/gossip/swim/swim_int.h"
@@ -153,9 +155,16 @@ probe_send_suspect(struct swim *s, const struct member *m, uint32_t seqno)
 static bool
 may_skip(const struct swim *s, const struct member *m)
 {
+	unsigned rounds = IDLE_ROUNDS;
+
+	/* Publicly reachable members watch it. Other members only confirm their suspicions. */
+	if (s->ops->is_on_demand(m))
+		return m->state == MEMBER_ALIVE;
+	if (behind_nat_needs_news(s))
+		rounds = MIN(rounds, (behind_nat_count_public(s) + 2) / 3);
 	return s->queue.n == 0 && s->suspects.n == 0 && s->aware.score == 0 &&
 	       m->rtt != 0 && s->now - m->since >= IDLE_AFTER &&
-	       (s->probe.round + m->name_hash) % IDLE_ROUNDS != 0 &&
+	       (s->probe.round + m->name_hash) % rounds != 0 &&
 	       behind_nat_host_is_up(s, m);
 }
 
@@ -252,7 +261,7 @@ probe_indirect(struct swim *s)
 	s->probe.indirect = true;
 	for (i = 0; i < k; i++)
 		probe_ask(s, via[i], m);
-	if (m->vsn[1] >= VERSION_TCP_PING)
+	if (m->vsn[1] >= VERSION_TCP_PING && !s->ops->is_on_demand(m))
 		stream_ping(s, m, s->probe.seqno);
 	if (m->has_ext)
 		report_silence(s, m);
@@ -272,6 +281,14 @@ swim_path_found(struct swim *s, const struct member *m)
 	else if (p->m != NULL && p->indirect && m->state == MEMBER_ALIVE &&
 		 p->nacks == 0 && p->asked <= s->prof->indirect_checks)
 		probe_ask(s, m, p->m);
+}
+
+void
+swim_path_lost(struct swim *s, const struct member *m)
+{
+	if (s->mode == SWIM_RUN && s->probe.m == NULL &&
+	    m->state == MEMBER_ALIVE && m->answered && behind_nat_needs_news(s))
+		probe_start(s, member_find(&s->t, m->name, m->namelen));
 }
 
 static void

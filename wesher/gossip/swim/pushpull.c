@@ -265,7 +265,10 @@ is_reachable(const struct swim *s, const struct member *m)
 static bool
 is_reachable_heard(const struct swim *s, const struct member *m)
 {
-	return m->heard && is_reachable(s, m);
+	/* Members whose paths rest have less news, and ask for it themselves. */
+	return m->heard && is_reachable(s, m) &&
+	       !(m->tunnel_only && behind_nat_needs_news(s) &&
+		   behind_nat_count_public(s) > 1);
 }
 
 static unsigned

@@ -375,7 +375,7 @@ state_merge(
 		return;
 	member_mark_answered(s, sender);
 	if (v->request && s->joined - before == 1)
-		behind_nat_forward_alive(s, sender);
+		behind_nat_forward(s, sender);
 	if (nodes > 0)
 		s->reported(s->arg, sender, alive);
 }

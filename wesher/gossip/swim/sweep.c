@@ -74,6 +74,7 @@ begin_pass(struct swim *s)
 
 		m->sweep = SWEEP_IDLE;
 		if (!m->is_self && m->state < MEMBER_DEAD &&
+		    !s->ops->is_on_demand(m) &&
 		    (m->heard || take_unheard(&unheard, m)))
 			m->sweep = SWEEP_DUE;
 	}

@@ -276,6 +276,7 @@ swim_new(const struct swim_config *cfg, int64_t now)
 	s->prof = cfg->profile;
 	s->ops = cfg->ops;
 	s->hello_secret = cfg->ops->random(cfg->arg);
+	s->rest_above = cfg->rest_above;
 	s->spread = (struct bucket){.rate = 20, .burst = 100};
 	s->arg = cfg->arg;
 	s->connects = cfg->connects;

@@ -284,6 +284,9 @@ struct swim_announcement {
 	bool is_own_answer;
 };
 
+/* Paths that rest above this number of members go on resting down to three quarters of it. */
+#define SWIM_REST_UNTIL(rest_above) ((rest_above)*3 / 4)
+
 /* A tunnel with keepalives has a handshake within this time. */
 #define SWIM_REKEY_SILENCE_MAX 150000000 /* us */
 
@@ -314,6 +317,11 @@ struct swim_ops {
 	 * 0: unknown. */
 	int (*order)(
 	    void *arg, const struct member *m, const struct slice *meta);
+	/* Are these metadata signed, and new only in what all members change at once? */
+	bool (*is_mass_update)(
+	    void *arg, const struct member *m, const struct slice *meta);
+	/* Must gossip stay out of the tunnel to m, since that may rest? */
+	bool (*is_on_demand)(const struct member *m);
 	/* Do these metadata have the WireGuard key of m? */
 	bool (*same_key)(
 	    void *arg, const struct member *m, const struct slice *meta);
@@ -372,6 +380,7 @@ struct swim_config {
 	    const uint8_t alive[MEMBER_IDS / 8]);
 	/* May this host open a stream to `to`? */
 	bool (*connects)(void *arg, const struct ipport *to);
+	unsigned rest_above; /* --rest-above */
 };
 
 /* NULL when out of memory or the configuration is invalid. */
@@ -445,6 +454,8 @@ void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
  * round-trip time is measured again.
  */
 void swim_path_found(struct swim *s, const struct member *m);
+/* The tunnel to m is silent. Probe m at once if few other members would. */
+void swim_path_lost(struct swim *s, const struct member *m);
 /* Ask whether a different host has this host's name at that address. An answer causes
  * SWIM_EV_SELF_CONFLICT. */
 void swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at);

@@ -289,7 +289,14 @@ bool behind_nat_is_reachable(const struct swim *s, const struct member *m);
  * Forward m's first-hand announcement to the tunnel-only members. They have
  * tunnels to few members, so gossip alone would miss some of them.
  */
-void behind_nat_forward_alive(struct swim *s, const struct member *m);
+void behind_nat_forward(struct swim *s, const struct member *m);
+bool behind_nat_paths_may_rest(const struct swim *s);
+unsigned behind_nat_count_public(const struct swim *s);
+/* Is this host publicly reachable, in a mesh whose tunnel-only members may not gossip with
+ * each other? */
+bool behind_nat_needs_news(const struct swim *s);
+/* A few of those hosts then call behind_nat_forward() for each change of a member. */
+void behind_nat_forward_news(struct swim *s, const struct member *m);
 /* Tell a tunnel-only member that it is suspected, since gossip may miss it. */
 void behind_nat_warn_suspect(struct swim *s, const struct member *m);
 /*
@@ -1077,7 +1084,8 @@ struct swim {
 		struct ipport at;
 		int64_t expires;
 	} mappings[GOSSIP_MAPPINGS];
-	struct bucket spread; /* rate limit of behind_nat_forward_alive() */
+	unsigned rest_above; /* see struct swim_config */
+	struct bucket spread; /* rate limit of behind_nat_forward() */
 	struct msg_scratch *scratch;
 
 	int64_t now;

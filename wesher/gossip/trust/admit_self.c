@@ -215,6 +215,10 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 		return;
 	trust->admit.duplicate_name_online = reply->name_alive;
 	trust->admit.was_accepted |= s == HOST_ADMITTED;
+	/* That member's rival has this host's address, and yields only to a later signature. */
+	if (s == HOST_NAME_IN_USE && trust->admit.was_accepted &&
+	    trust->self->tunnel_only)
+		self_announce(trust->self);
 	/*
 	 * While other members are online, ignore a refusal: it may come from a
 	 * different mesh. The exception is "name in use" before any member has

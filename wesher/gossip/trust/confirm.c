@@ -69,6 +69,7 @@ count_confirmations(
 		name_list_add(&tally->unconfirmed, mb->name);
 		if (!resend)
 			continue;
+		peers_wake(trust->self->peers, trust->self->now, mb);
 		key_rotation_send(trust, mb);
 		summaries_send_to(trust, mb, true);
 	}

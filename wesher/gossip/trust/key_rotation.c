@@ -341,7 +341,9 @@ accept_if_newer(struct trust *trust, int64_t now, const char *by,
 		return;
 	event_sayf(&news, "received a new cluster key from %s", by);
 	replace_key(trust, now, k->key, k->since, k->at_once);
-	swim_exchange(trust->self->swim, now);
+	/* With admission, a push/pull follows the announcement of the key. */
+	if (trust->conf->admission != ADMISSION_REQUIRE)
+		swim_exchange(trust->self->swim, now);
 }
 
 static void

@@ -155,7 +155,8 @@ send_round(struct trust *trust)
 	unsigned i, sent = 0;
 
 	for (i = 0; i < t->n && sent < SUMMARY_FANOUT; i++)
-		if (is_other_online_member(t->list[(first + i) % t->n])) {
+		if (is_other_online_member(t->list[(first + i) % t->n]) &&
+		    !peers_is_on_demand(t->list[(first + i) % t->n])) {
 			summaries_send_to(
 			    trust, t->list[(first + i) % t->n], false);
 			sent++;

@@ -45,7 +45,8 @@ has_taken_address(const struct member *mb, const struct swim_announcement *a)
 {
 	return ipport_cmp(&mb->at, &a->at) == 0 &&
 	       is_signed_after(&a->meta, mb) &&
-	       (a->is_own_answer || (mb->tunnel_only && !peers_connected(mb)));
+	       (a->is_own_answer || (mb->tunnel_only && !peers_connected(mb) &&
+					!peers_is_on_demand(mb)));
 }
 
 static bool

@@ -303,6 +303,27 @@ get_unreachable(const json_t *list, struct unreachable *u)
 }
 
 static void
+get_nameless(const json_t *j, struct unreachable *u)
+{
+	const json_t *text = json_object_get(j, "Addrs");
+	const ssize_t size = get_number(j, "Size", 16),
+		      cap = UNREACHABLE_MAX * size;
+	uint8_t *packed = size == 0 ? NULL
+				    : state_check_alloc(malloc((size_t)cap));
+	const ssize_t len =
+	    packed == NULL ? 0 : decode_bytes(text, packed, (size_t)cap);
+	struct ipaddr addr;
+	ssize_t i;
+
+	for (i = 0; i < len && i + size <= len; i += size)
+		if (ipaddr_from_bytes(packed + i, (size_t)size, &addr) == 0 &&
+		    unreachable_add(
+			u, "", &addr, get_number(j, "Since", INT64_MAX)) == -1)
+			state_alloc_failed = true;
+	free(packed);
+}
+
+static void
 get_old_keys(const json_t *j, struct old_keys *o)
 {
 	const json_t *keys = json_object_get(j, "OldKeys"),
@@ -410,6 +431,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);
 	get_node_lists(nodes, json_object_get(j, "Failed"), s);
 	get_upgraded_as(json_object_get(j, "UpgradedAs"), s);
+	get_nameless(json_object_get(j, "Nameless"), &s->unreachable);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	device_list_from_json(json_object_get(j, "Devices"), &s->devices);
 	s->devices.uses_nat_port &= s->reach == SAVED_REACH_BEHIND_NAT;

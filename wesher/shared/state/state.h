@@ -252,7 +252,8 @@ bool old_keys_apply_options(
  * all tunnels, so the saved list also has addresses with a tunnel but no saved member.
  */
 struct unreachable_addr {
-	char *name; /* the member's name; malloc'ed */
+	/* The member's name, or "" for a ticket's host. It is allocated. */
+	char *name;
 	int64_t since; /* when the address became unreachable */
 	struct ipaddr addr;
 	/* The address had a tunnel at the last save, so the next start resets `since`
@@ -285,6 +286,8 @@ bool unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
  * the member has none. */
 bool
 unreachable_take(struct unreachable *u, const char *name, struct ipaddr *addr);
+/* Keep only the addresses of this member, which take little room in the state file. */
+void unreachable_drop_name(struct unreachable *u, const char *name);
 /* Remove the entries that were added before the time `oldest`. */
 void unreachable_expire(struct unreachable *u, int64_t oldest);
 
@@ -316,6 +319,8 @@ struct state_node {
 	/* Since when the member has claimed this overlay address and key. 0: unknown. */
 	int64_t since;
 	int64_t failed; /* when the member failed; 0: it was alive */
+	/* When it joined with a ticket for many hosts, or 0. This is not saved. */
+	int64_t ticket_used;
 	bool answered; /* the member has answered from addr */
 	/* A failed member that is listed but not tried: addr may be a stranger's. */
 	bool is_unverified;

@@ -138,8 +138,36 @@ put_unreachable(const struct state *s)
 	size_t i;
 
 	for (i = u->n > room ? u->n - room : 0; i < u->n; i++)
-		append(list, put_unreachable_addr(&u->v[i]));
+		if (u->v[i].name[0] != '\0')
+			append(list, put_unreachable_addr(&u->v[i]));
 	return list;
+}
+
+/* The addresses without a name are packed into one string, with the latest of their times. */
+static json_t *
+put_nameless(const struct unreachable *u)
+{
+	const size_t size = u->n == 0 ? 0 : u->v[u->n - 1].addr.len;
+	uint8_t *packed = state_check_alloc(malloc(u->n * size + 1));
+	char *text = state_check_alloc(malloc(BASE64_SIZE(u->n * size)));
+	json_t *j = NULL;
+	int64_t since = 0;
+	size_t i, len = 0;
+
+	for (i = 0; packed != NULL && i < u->n; i++)
+		if (u->v[i].name[0] == '\0' && u->v[i].addr.len == size) {
+			memcpy(packed + len, u->v[i].addr.b, size);
+			len += size;
+			since = u->v[i].since > since ? u->v[i].since : since;
+		}
+	if (len > 0 && text != NULL)
+		j = json_pack("{s:i, s:s, s:o*}", "Size", (int)size, "Addrs",
+		    sodium_bin2base64(
+			text, BASE64_SIZE(len), packed, len, BASE64),
+		    "Since", put_time(since));
+	free(packed);
+	free(text);
+	return j;
 }
 
 static json_t *
@@ -292,6 +320,7 @@ format_rest(const struct state *s)
 		    state_put_bytes(
 			s->old.basis.digest, sizeof(s->old.basis.digest)));
 	}
+	set_key(j, "Nameless", put_nameless(&s->unreachable));
 	set_key(j, "Mesh", membership_to_json(&s->mesh));
 	set_key(j, "Devices", device_list_to_json(&s->devices));
 	set_key(j, "Leaves", fingerprints_to_json(&s->left));

@@ -50,6 +50,18 @@ make_room(struct unreachable *u)
 	return true;
 }
 
+/* A stream of short-lived hosts must not displace the others. */
+static size_t
+find_dispensable(const struct unreachable *u)
+{
+	size_t i;
+
+	for (i = 0; i < u->n; i++)
+		if (u->v[i].name[0] == '\0')
+			return i;
+	return 0;
+}
+
 int
 unreachable_add(struct unreachable *u, const char *name,
     const struct ipaddr *addr, int64_t since)
@@ -61,7 +73,7 @@ unreachable_add(struct unreachable *u, const char *name,
 
 	(void)unreachable_drop(u, addr);
 	if (u->n == UNREACHABLE_MAX)
-		remove_entry(u, 0);
+		remove_entry(u, find_dispensable(u));
 	if (new.name == NULL || !make_room(u)) {
 		free(new.name);
 		return -1;
@@ -120,6 +132,16 @@ unreachable_take(struct unreachable *u, const char *name, struct ipaddr *addr)
 			return true;
 		}
 	return false;
+}
+
+void
+unreachable_drop_name(struct unreachable *u, const char *name)
+{
+	const struct unreachable_addr *e = NULL;
+
+	while ((e = unreachable_next_named(u, name, e)) != NULL)
+		if (strcmp(e->name, name) == 0)
+			e->name[0] = '\0';
 }
 
 void

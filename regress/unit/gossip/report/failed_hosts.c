@@ -80,17 +80,23 @@ restart_admin(void)
 	run_for(c, 10 * SEC);
 }
 
-/* In a large mesh, most members have never answered this host. */
 static void
-web_fails(bool has_answered)
+web_fails_after(int64_t lifetime)
 {
 	conf_of(ADMIN)->forget_after = REMEMBERED_FOR;
 	restart_admin();
 	joins_by_ticket(WEB);
-	run_for(c, 30 * SEC);
+	run_for(c, lifetime * SEC);
 	crash_member(c, WEB);
 	host_reboot(c, WEB);
 	run_for(c, SEC);
+}
+
+/* In a large mesh, most members have never answered this host. */
+static void
+web_fails(bool has_answered)
+{
+	web_fails_after(REMEMBERED_FOR);
 	find_member(trust_of(ADMIN), names[WEB])->answered = has_answered;
 	run_for(c, 900 * SEC);
 	assert_null(member_at(ADMIN, WEB));
@@ -119,6 +125,24 @@ an_unverified_host_is_listed_until_its_time_is_up(void **state)
 	web_fails(false);
 	run_for(c, REMEMBERED_FOR * SEC);
 	assert_listed(false);
+}
+
+static void
+a_short_lived_ticket_host_leaves_only_its_address(void **state)
+{
+	const struct unreachable *kept;
+	struct peer_view web;
+
+	(void)state;
+	web_fails_after(30);
+	peers_view(mesh_of(ADMIN)->self.peers, member_at(ADMIN, WEB), &web);
+	run_for(c, 900 * SEC);
+	restart_admin();
+	assert_listed(false);
+	assert_null(strstr(host_state(c, ADMIN), names[WEB]));
+	kept = &mesh_of(ADMIN)->state.unreachable;
+	assert_int_equal(kept->n, 1);
+	assert_true(ipaddr_eq(&kept->v[0].addr, &web.meta.overlay));
 }
 
 static void
@@ -168,6 +192,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(a_failed_host_is_listed_until_forget),
 	    TEST(an_unverified_host_is_listed_until_its_time_is_up),
+	    TEST(a_short_lived_ticket_host_leaves_only_its_address),
 	    TEST(keep_admits_a_failed_host),
 	    TEST(an_ended_ticket_takes_its_failed_hosts_along),
 	    TEST(metrics_show_admission_and_tickets),

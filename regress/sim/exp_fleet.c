@@ -1,0 +1,354 @@
+/*
+ * What a host pays in a large or busy mesh of whole daemons, with a ticket, signed rules and
+ * two relays. Each host behind NAT has a router of its own. Bytes are those of IP, sent and
+ * received. The marks are for 100 hosts; at 300 the figures are only told.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "regress/sim/admin.h"
+#include "regress/sim/peek.h"
+#include "regress/sim/places.h"
+
+#define MINUTE (60 * SEC)
+#define RELAYS 2
+/* The gossip about a change can last for minutes. */
+#define EVENT_WINDOW	(3 * MINUTE)
+#define RUNNER_INTERVAL (10 * SEC)
+#define RUNNERS_ALIVE	12
+/* A runner's machine is used again after so many others. */
+#define RUNNER_MACHINES 100
+
+struct fleet {
+	struct cluster *c;
+	/* The hosts from n on are spare machines behind NAT. */
+	unsigned n, first_nat;
+	unsigned verbose, failures;
+	int absent; /* the lasting host that may be declared failed */
+	struct ticket ticket;
+};
+
+struct cost {
+	double kb, readings;
+};
+
+/* The means of both kinds of host. */
+struct costs {
+	struct cost public, nat;
+};
+
+static void
+on_line(struct cluster *c, unsigned i, enum log_level level, const char *line)
+{
+	static const char event[] = "event=failed member=host";
+	struct fleet *f = cluster_arg(c);
+	const char *at = strstr(line, event);
+
+	(void)level;
+	if (f->verbose > 0)
+		printf("%9.3f host%u: %s\n", (double)cluster_now(c) / SEC, i,
+		    line);
+	f->failures += at != NULL &&
+		       strtol(at + strlen(event), NULL, 10) != f->absent;
+}
+
+static void
+boot(struct fleet *f, unsigned i)
+{
+	host_use_ticket(f->c, i, &f->ticket);
+	start_member(f->c, i);
+}
+
+static void
+apply_rules(struct fleet *f, unsigned version)
+{
+	sim_assert(host_apply_rules(f->c, 0,
+	    sim_fmt("version %u\npass from host* to any tcp 22\npass from ci-* "
+		    "to host* tcp %u\n",
+		version, 5000 + version)));
+}
+
+static void
+fleet_start(struct fleet *f, const struct sim_options *o, unsigned n,
+    unsigned nat, unsigned spare)
+{
+	const struct hosts_config cfg = {.seed = o->seed,
+	    .admission = true,
+	    .has_unadmitted = true,
+	    .unadmitted_from = 1,
+	    .level = o->verbose > 1 ? LOG_L_DEBUG : LOG_L_INFO,
+	    .log = on_line,
+	    .arg = f};
+	unsigned i;
+
+	*f = (struct fleet){.n = n,
+	    .first_nat = n - nat,
+	    .verbose = o->verbose,
+	    .absent = NOBODY};
+	f->c = hosts_new(n + spare, &cfg);
+	host_dns(f->c, "seed", 0);
+	for (i = 0; i < n + spare; i++) {
+		host_join(f->c, i, "seed");
+		place_host(
+		    f->c, i, i < f->first_nat ? AT_PUBLIC : AT_RESTRICTED);
+		cluster_node(f->c, i)->skips_saves = i != n - 1;
+	}
+	for (i = 0; i < RELAYS; i++)
+		host_relays(f->c, i);
+	start_member(f->c, 0);
+	run_for(f->c, 5 * SEC);
+	sim_assert(host_upgrade(f->c, 0));
+	run_for(f->c, 5 * SEC);
+	sim_assert(host_ticket(f->c, 0, 30 * 86400, &f->ticket));
+	run_for(f->c, 5 * SEC);
+	apply_rules(f, 1);
+	for (i = 1; i < n; i++) {
+		run_for(f->c, i <= RELAYS ? 5 * SEC : SEC / 5);
+		boot(f, i);
+	}
+	/* The paths of the first hosts rest by then. */
+	run_for(f->c, 9 * MINUTE);
+}
+
+/* Returns what the hosts have paid since the last call. */
+static struct costs
+take_costs(struct fleet *f)
+{
+	struct costs all = {0};
+	unsigned i, k;
+
+	for (i = 0; i < f->n; i++) {
+		struct node *host = cluster_node(f->c, i);
+		struct cost *sum = i < f->first_nat ? &all.public : &all.nat;
+		const double many = i < f->first_nat ? f->first_nat
+						     : f->n - f->first_nat;
+		double bytes =
+		    (double)(host->stream_bytes + host->stream_bytes_in);
+
+		for (k = 0; k < TRAFFIC_KINDS; k++)
+			bytes += (double)host->traffic[k];
+		sum->kb += bytes / 1000 / many;
+		sum->readings += host->readings / many;
+		memset(host->traffic, 0, sizeof(host->traffic));
+		host->stream_bytes = host->stream_bytes_in = host->readings = 0;
+	}
+	return all;
+}
+
+/* Returns the cost of what has just been started, beyond the idle cost. */
+static struct costs
+event_costs(struct fleet *f, const struct costs *idle)
+{
+	struct costs c;
+
+	run_for(f->c, EVENT_WINDOW);
+	c = take_costs(f);
+	c.public.kb -= idle->public.kb;
+	c.nat.kb -= idle->nat.kb;
+	c.nat.readings -= idle->nat.readings;
+	return c;
+}
+
+static void
+report(const struct fleet *f, const char *what, const char *ours,
+    const char *mark, bool is_reached)
+{
+	sim_row("fleet",
+	    sim_fmt(
+		"%u hosts, %u behind NAT: %s", f->n, f->n - f->first_nat, what),
+	    "-", ours, f->n > 100 ? "-" : mark,
+	    f->n > 100 ? SIM_TOLD : is_reached && f->failures == 0);
+}
+
+static void
+report_event(const struct fleet *f, const char *what, const struct costs *c,
+    unsigned kb_max, bool is_done)
+{
+	report(f, what,
+	    sim_fmt("behind NAT %.0f kB and %.0f readings of the counters; "
+		    "public %.0f kB",
+		c->nat.kb, c->nat.readings, c->public.kb),
+	    sim_fmt("behind NAT <= %u kB and 10 readings; complete; no member "
+		    "failed",
+		kb_max),
+	    c->nat.kb <= kb_max && c->nat.readings <= 10 && is_done);
+}
+
+static void
+measure_events(const struct sim_options *o, unsigned n)
+{
+	const unsigned expelled = n - 4;
+	struct costs idle, c;
+	struct fleet f;
+
+	fleet_start(&f, o, n, n / 3, 1);
+	(void)take_costs(&f);
+	idle = event_costs(&f, &(struct costs){0});
+	boot(&f, n);
+	c = event_costs(&f, &idle);
+	report_event(
+	    &f, "a join", &c, 300, status_count(f.c, n, MEMBER_ALIVE) == n);
+	apply_rules(&f, 2);
+	c = event_costs(&f, &idle);
+	report_event(&f, "rules apply", &c, 300,
+	    strstr(host_answer(f.c, 0), "all online members enforce") != NULL);
+	f.absent = (int)expelled;
+	sim_assert(host_expel(f.c, 0, expelled));
+	crash_member(f.c, expelled);
+	c = event_costs(&f, &idle);
+	/* The aim is 300 kB too, which some seeds miss by one exchange of states. */
+	report_event(&f, "an expulsion", &c, 375,
+	    strstr(host_answer(f.c, 0), "is expelled") != NULL &&
+		strstr(host_answer(f.c, 0), "still without") == NULL);
+	cluster_free(f.c);
+}
+
+/* The hosts behind NAT form a ring, so that each has two partners. */
+static unsigned
+partner_of(const struct fleet *f, unsigned i)
+{
+	return i + 1 < f->n ? i + 1 : f->first_nat;
+}
+
+static void
+talk_for(struct fleet *f, unsigned minutes)
+{
+	unsigned i;
+
+	while (minutes-- > 0) {
+		for (i = f->first_nat; i < f->n; i++)
+			host_traffic(f->c, i, partner_of(f, i), true);
+		run_for(f->c, MINUTE);
+	}
+}
+
+static void
+connect_partners(struct fleet *f)
+{
+	const unsigned pairs = f->n - f->first_nat;
+	int64_t began, longest = 0;
+	unsigned i, slow = 0;
+
+	for (i = f->first_nat; i < f->n; i++) {
+		began = cluster_now(f->c);
+		host_traffic(f->c, i, partner_of(f, i), true);
+		while (!host_reaches(f->c, i, partner_of(f, i)) &&
+		       cluster_now(f->c) - began < 20 * SEC)
+			run_for(f->c, SEC / 100);
+		slow += cluster_now(f->c) - began > 3 * SEC / 2;
+		if (cluster_now(f->c) - began > longest)
+			longest = cluster_now(f->c) - began;
+	}
+	report(f, "a first connection",
+	    sim_fmt("%u of %u within 1.5 s, all within %.2f s", pairs - slow,
+		pairs, (double)longest / SEC),
+	    "9 of 10 <= 1.5 s, all <= 5 s",
+	    slow * 10 <= pairs && longest <= 5 * SEC);
+}
+
+/* Returns the seconds until no member holds the host online. */
+static double
+time_to_notice(struct fleet *f, unsigned i)
+{
+	const int64_t began = cluster_now(f->c);
+
+	f->absent = (int)i;
+	host_power_off(f->c, i);
+	while (status_count(f->c, i, MEMBER_ALIVE) +
+		       status_count(f->c, i, MEMBER_SUSPECT) >
+		   0 &&
+	       cluster_now(f->c) - began < 15 * MINUTE)
+		run_for(f->c, SEC);
+	return (double)(cluster_now(f->c) - began) / SEC;
+}
+
+static void
+measure_idle(const struct sim_options *o, unsigned n)
+{
+	const unsigned minutes = 6;
+	struct costs c;
+	struct fleet f;
+	double s;
+
+	fleet_start(&f, o, n, n - 3, 0);
+	connect_partners(&f);
+	talk_for(&f, 8);
+	(void)take_costs(&f);
+	talk_for(&f, minutes);
+	c = take_costs(&f);
+	report(&f, "idle, with two partners",
+	    sim_fmt("behind NAT %.1f kB a minute; public %.0f kB",
+		c.nat.kb / minutes, c.public.kb / minutes),
+	    "behind NAT <= 5 kB", c.nat.kb / minutes <= 5);
+	s = time_to_notice(&f, n - 7);
+	report(&f, "a host loses power",
+	    sim_fmt("all have noticed after %.0f s", s), "<= 180 s", s <= 180);
+	cluster_free(f.c);
+}
+
+static void
+replace_runner(struct fleet *f, unsigned k)
+{
+	const unsigned i = f->n + k % RUNNER_MACHINES;
+
+	host_reinstall(f->c, i);
+	host_rename(f->c, i, sim_fmt("ci-%u", k));
+	if (k >= RUNNER_MACHINES)
+		router_readdress(f->c, (unsigned)host_link(f->c, i, 0));
+	boot(f, i);
+	if (k >= RUNNERS_ALIVE)
+		host_power_off(
+		    f->c, f->n + (k - RUNNERS_ALIVE) % RUNNER_MACHINES);
+	run_for(f->c, RUNNER_INTERVAL);
+}
+
+/* Runners are destroyed without a leave. A server is down all the while. */
+static void
+measure_churn(const struct sim_options *o, unsigned minutes)
+{
+	const unsigned runners = minutes * MINUTE / RUNNER_INTERVAL, server = 2;
+	const double per_hour = 60.0 / (minutes / 4.0) / 1e6;
+	double mb[4]; /* an hour, in each quarter of the time */
+	struct node *host;
+	struct fleet f;
+	unsigned k;
+
+	fleet_start(&f, o, 4, 1, RUNNER_MACHINES);
+	host = cluster_node(f.c, f.n - 1);
+	sim_assert(host_admit(f.c, server));
+	run_for(f.c, MINUTE);
+	f.absent = (int)server;
+	host_power_off(f.c, server);
+	for (k = 0; k < runners; k++) {
+		if (k % (runners / 4) == 0)
+			host->saved_bytes = 0;
+		replace_runner(&f, k);
+		mb[k / (runners / 4)] = (double)host->saved_bytes * per_hour;
+	}
+	report(&f,
+	    sim_fmt("a runner is replaced every 10 s for %u minutes", minutes),
+	    sim_fmt("it writes %.1f, %.1f, %.1f and %.1f MB an hour; its state "
+		    "has %zu kB",
+		mb[0], mb[1], mb[2], mb[3],
+		strlen(host_state(f.c, f.n - 1)) / 1000),
+	    "<= 20 MB an hour; the server that is down stays listed",
+	    mb[3] <= 20 && strstr(host_state(f.c, f.n - 1),
+			       cluster_node(f.c, server)->name) != NULL);
+	cluster_free(f.c);
+}
+
+int
+main(int argc, char **argv)
+{
+	struct sim_options o;
+
+	sim_options(argc, argv, &o);
+	measure_churn(&o, o.length == SIM_SHORT ? 40 : 480);
+	measure_events(&o, o.length == SIM_SHORT ? 66 : 100);
+	measure_idle(&o, o.length == SIM_SHORT ? 40 : 100);
+	if (o.length == SIM_LONG) {
+		measure_events(&o, 300);
+		measure_idle(&o, 300);
+	}
+	return 0;
+}

@@ -1,0 +1,149 @@
+/*
+ * Resting paths among whole daemons. ADMIN and DB are publicly reachable. APP, WEB and NAMESAKE
+ * each have a router of their own, and two such members are enough for their paths to rest.
+ */
+#include "regress/sim/admin.h"
+#include "regress/unit/rig/admission.h"
+
+#define AT_REST (330 * SEC)
+
+static int
+setup_nat(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	make_hosts(1, 0);
+	for (i = 0; i < HOSTS; i++) {
+		conf_of(i)->forget_after = 86400;
+		conf_of(i)->rest_above = 1;
+	}
+	for (i = APP; i <= NAMESAKE; i++)
+		host_behind(c, i, (int)router_new(c, NAT_RESTRICTED, INTERNET));
+	admit_members();
+	assert_true(host_ticket(c, ADMIN, 86400, &ticket));
+	joins_by_ticket(WEB);
+	run_for(c, AT_REST);
+	return 0;
+}
+
+static bool
+both_rest(void)
+{
+	return peers_is_resting(member_at(APP, WEB)) &&
+	       peers_is_resting(member_at(WEB, APP));
+}
+
+static void
+talk(unsigned from, unsigned to, unsigned seconds)
+{
+	while (seconds-- > 0) {
+		host_traffic(c, from, to, true);
+		run_for(c, SEC);
+	}
+}
+
+static void
+a_packet_wakes_the_path_until_it_is_idle(void **state)
+{
+	(void)state;
+	assert_true(both_rest());
+	assert_false(peers_is_resting(member_at(APP, DB)));
+	talk(APP, WEB, 2);
+	assert_int_equal(host_way(c, APP, WEB), WAY_DIRECT);
+	talk(WEB, APP, 400);
+	assert_int_equal(host_way(c, APP, WEB), WAY_DIRECT);
+	run_for(c, AT_REST);
+	assert_true(both_rest());
+}
+
+static void
+a_resting_path_is_no_problem(void **state)
+{
+	(void)state;
+	run_for(c, 3600 * SEC);
+	assert_true(both_rest());
+	assert_int_equal(mesh_of(APP)->problems.n, 0);
+	assert_int_equal(member_at(APP, WEB)->state, MEMBER_ALIVE);
+	assert_null(strstr(warnings[APP], names[WEB]));
+}
+
+static void
+a_member_below_its_own_threshold_keeps_the_path(void **state)
+{
+	(void)state;
+	conf_of(WEB)->rest_above = DEF_REST_ABOVE;
+	restart_member(c, WEB);
+	run_for(c, 30 * SEC);
+	talk(APP, WEB, 5);
+	assert_true(host_reaches(c, APP, WEB));
+	run_for(c, 3600 * SEC);
+	talk(WEB, APP, 5);
+	assert_true(host_reaches(c, APP, WEB));
+	assert_null(strstr(warnings[APP], "event=failed"));
+	assert_null(strstr(warnings[WEB], names[APP]));
+}
+
+static void
+a_dead_host_is_noticed(void **state)
+{
+	(void)state;
+	host_power_off(c, WEB);
+	run_for(c, 180 * SEC);
+	assert_false(host_has(c, APP, WEB));
+}
+
+static void
+a_destroyed_host_is_replaced(void **state)
+{
+	(void)state;
+	host_power_off(c, WEB);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 240 * SEC);
+	talk(APP, NAMESAKE, 3);
+	assert_true(host_reaches(c, APP, NAMESAKE));
+}
+
+static void
+a_resting_holder_keeps_its_name(void **state)
+{
+	(void)state;
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 600 * SEC);
+	talk(APP, WEB, 3);
+	assert_true(host_reaches(c, APP, WEB));
+	assert_false(host_has(c, APP, NAMESAKE));
+}
+
+static void
+rules_and_expulsions_reach_resting_members(void **state)
+{
+	(void)state;
+	assert_true(
+	    host_apply_rules(c, APP, "version 1\npass from any to any\n"));
+	run_for(c, 30 * SEC);
+	assert_contains(host_answer(c, APP), "all online members enforce");
+	run_for(c, AT_REST);
+	assert_true(host_expel(c, ADMIN, WEB));
+	run_for(c, 30 * SEC);
+	assert_false(host_has(c, APP, WEB));
+	assert_true(is_member(APP));
+}
+
+#define NAT(f) cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    NAT(a_packet_wakes_the_path_until_it_is_idle),
+	    NAT(a_resting_path_is_no_problem),
+	    NAT(a_member_below_its_own_threshold_keeps_the_path),
+	    NAT(a_dead_host_is_noticed),
+	    NAT(a_destroyed_host_is_replaced),
+	    NAT(a_resting_holder_keeps_its_name),
+	    NAT(rules_and_expulsions_reach_resting_members),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

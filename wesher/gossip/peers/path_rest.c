@@ -1,0 +1,138 @@
+/*
+ * Paths on demand, in the gossip process: wesher-protocol(7), Resting paths. In a large mesh,
+ * a path between two hosts behind NAT exists only while programs use it. Otherwise the peer
+ * has no session, and its endpoint is this host's gossip port on loopback. So the first packet
+ * makes WireGuard send an initiation to this process, which then wakes the path.
+ */
+#include "wesher/gossip/peers/peers_int.h"
+
+#define REST_AFTER (300 * US_PER_S)
+
+/* Both ends stop at about the same time. A path that is lost then must not be searched for. */
+bool
+path_rest_if_idle(struct peers *ps, struct peer *p)
+{
+	const int64_t idle_max = p->state == PATH_UP ? REST_AFTER
+						     : REST_AFTER / 2;
+
+	if (!p->is_on_demand || p->hold.state == HOLD_ACTIVE ||
+	    ps->now - p->path->used_at < idle_max)
+		return false;
+	path_event(ps, p, ON_IDLE, "no program uses it");
+	return true;
+}
+
+int64_t
+path_rest(struct peers *ps, struct peer *p)
+{
+	const uint8_t *k = p->want.key;
+	/* Two peers with the same address only wake each other. */
+	const struct ipport trap = {
+	    {4, {127, k[0] | 1, k[1], k[2] & 0xfe}}, ps->cfg.cluster_port};
+	struct path *t = p->path;
+
+	if (t->steps > 0)
+		return NEVER;
+	if (t->type != PEERS_PATH_NONE)
+		path_set_type(ps, p, PEERS_PATH_NONE);
+	t->good_endpoint = (struct ipport){.port = 0};
+	t->reset_pending = true;
+	return path_set_endpoint(ps, p, &trap, 0, 0);
+}
+
+void
+path_wake(struct peers *ps, struct peer *p, const char *why)
+{
+	if (p->state != PATH_RESTING)
+		return;
+	p->path->used_at = p->path->lost_at = ps->now;
+	p->path->yields = 0;
+	path_punch_reset(ps, p);
+	path_lost(ps, p, why);
+}
+
+void
+path_rest_update(struct peers *ps, struct peer *p)
+{
+	p->is_on_demand = ps->paths.rest && p->m != NULL && p->m->tunnel_only &&
+			  p->want.rests && !p->want.has_offer;
+	if (!p->is_on_demand)
+		path_wake(ps, p, "it may not rest");
+}
+
+/* A publicly reachable member must carry the gossip, and the messages that wake a path. */
+void
+peers_choose_resting(struct peers *ps, int64_t now, bool has_offer)
+{
+	const unsigned above = ps->paths.rest
+				   ? SWIM_REST_UNTIL(ps->cfg.rest_above)
+				   : ps->cfg.rest_above;
+	unsigned behind_nat = 1, helpers = 0;
+	struct peer *p;
+
+	ps->now = now;
+	if (!ps->cfg.tunnel_only && !ps->paths.rest)
+		return;
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (p->m != NULL && p->m->state < MEMBER_DEAD) {
+			behind_nat += p->m->tunnel_only;
+			helpers += p->wanted && p->want.rests &&
+				   !p->want.behind_nat;
+		}
+	ps->paths.rest = ps->cfg.tunnel_only && !has_offer &&
+			 !ps->cfg.refuses_tunnel_gossip && behind_nat > above &&
+			 helpers > 0;
+	TAILQ_FOREACH (p, &ps->all, all)
+		path_rest_update(ps, p);
+}
+
+/* A search sets the peer anew, which would drop the packets that wait. So the member searches. */
+static void
+ask_to_search(struct peers *ps, struct peer *p)
+{
+	struct path_message m;
+
+	path_wake(ps, p, "a packet needs it");
+	path_fill_message(ps, p, PATH_SYNC, &m);
+	m.flags = PATH_F_NO_SESSION;
+	if (path_send_via_forwarder(ps, p, &m))
+		p->path->search_at += path_start_delay(ps, p, false);
+}
+
+void
+peers_trapped(struct peers *ps, int64_t now, const struct ipaddr *at)
+{
+	struct peer *p;
+
+	ps->now = now;
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (p->state == PATH_RESTING &&
+		    ipaddr_eq(&p->path->endpoint.ip, at))
+			ask_to_search(ps, p);
+}
+
+void
+peers_wake(struct peers *ps, int64_t now, const struct member *m)
+{
+	ps->now = now;
+	if (m->udata != NULL)
+		path_wake(ps, m->udata, "a command needs it");
+}
+
+bool
+peers_is_on_demand(const struct member *m)
+{
+	return m->udata != NULL &&
+	       ((const struct peer *)m->udata)->is_on_demand;
+}
+
+/* A new member's path rests from its first step on, and a packet before that would wake it. */
+bool
+peers_is_resting(const struct member *m)
+{
+	const struct peer *p = m->udata;
+
+	return peers_is_on_demand(m) &&
+	       (p->state == PATH_RESTING ||
+		   (p->state == PATH_WAITING && p->path->used_at == LONG_AGO));
+}
