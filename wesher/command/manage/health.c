@@ -195,16 +195,21 @@ static unsigned
 print_problems(const struct query *q, const json_t *status)
 {
 	const json_t *problems = json_object_get(status, "problems"), *p;
+	bool knows_cause = false;
 	size_t i;
 
-	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
+		knows_cause |= prevents_join(p) ||
+			       finding_code(p) == PROBLEM_MEMBERS_LOST;
 		if (q->view == VIEW_ALL)
 			show_problem(stderr, "", p);
 		else if (q->view == VIEW_WARNINGS
 			     ? !prevents_join(p)
 			     : finding_code(p) == PROBLEM_TICKET_NAME)
 			show_problem(stderr, "warning: ", p);
-	if (q->view == VIEW_ALL && i == 0 && count_others_alive(status) <= 0)
+	}
+	if (q->view == VIEW_ALL && !knows_cause &&
+	    count_others_alive(status) <= 0)
 		fprintf(stderr, "none of the known members answers\n  %s\n",
 		    problem_kinds[PROBLEM_MEMBERS_LOST].remedy);
 	return 0;
