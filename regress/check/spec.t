@@ -19,6 +19,15 @@ for f in wesher.spec APKBUILD PKGBUILD; do
 	    grep -Eq "^(Version: +|pkgver=)$version\$" "$spec/$f"
 	check "nothing is left to fill in" not grep -q '@[A-Z_0-9]*@' "$spec/$f"
 done
+for f in wesher.spec APKBUILD PKGBUILD; do
+	check "$f runs the unit tests" grep -qE '^[[:space:]]*[%_]make.* test$' "$spec/$f"
+done
+"$MAKE" -s spec O="$OUT/named" HOMEPAGE=https://example.org/w \
+    CONTACT='The owner <owner@example.org>' >"$OUT/said" 2>&1
+for f in wesher.spec APKBUILD PKGBUILD; do
+	check "$f has the home page and the contact of the Makefile" test "$(grep -cE \
+	    'https://example.org/w|The owner <owner@example.org>' "$OUT/named/spec/$f")" = 2
+done
 for f in wesher.spec PKGBUILD; do
 	check "$f suggests qrencode, for wesher device add" grep -q qrencode "$spec/$f"
 done
@@ -116,7 +125,7 @@ done
 FLAGS="-O0 -Wc++-compat"
 build_rpm() {
 	mkdir -p "$OUT/rpm/SOURCES" && cp "$tarball" "$OUT/rpm/SOURCES/" &&
-	    env -u MAKEFLAGS -u MFLAGS -u CI -u O LC_ALL=C rpmbuild -bb --nodeps --noclean \
+	    env -u MAKEFLAGS -u MFLAGS -u CI -u O LC_ALL=C rpmbuild -bb --nodeps --noclean --nocheck \
 		--define "_topdir $OUT/rpm" \
 		--define "_unitdir /usr/lib/systemd/system" \
 		--define "_sysusersdir /usr/lib/sysusers.d" \
