@@ -1,7 +1,8 @@
 #!/bin/sh
 # The programs are built with musl, where a function or constant that only glibc has is an
 # error. Scenarios then show whether the sandboxes allow the system calls that musl makes.
-# Debian has no libraries built for musl, so its own are linked, with glibc_names.c.
+# Debian has no libraries built for musl. The long run builds them from its sources; the short
+# one saves that time, and links Debian's own with glibc_names.c.
 . "$(dirname "$0")/../check/lib.sh"
 . regress/e2e/needs
 need musl-gcc
@@ -32,13 +33,28 @@ build() {
 		LD_PRIV="$common $lib/libmnl.so -Wl,--allow-shlib-undefined,-E,-rpath,$lib" \
 		LD_WESHER="$common $lib/libseccomp.a $lib/libevent_core.a $lib/libjansson.a" all
 }
-check "the programs build without a warning" build
+build_from_sources() {
+	libs=$musl/libs
+	mkdir -p "$libs/include"
+	cp -P "$musl/include/linux" "$musl/include/asm" "$musl/include/asm-generic" "$libs/include"
+	regress/cross/musl-libs "$libs" &&
+	    env -u MAKEFLAGS -u MFLAGS -u CPPFLAGS -u LDFLAGS -u SANDBOX \
+		PKG_CONFIG_LIBDIR="$libs/lib/pkgconfig" "$MAKE" -s -j"$(nproc)" CI=true \
+		O="$musl" CC=musl-gcc CPPFLAGS="-isystem $libs/include" \
+		PKG_CONFIG="pkg-config --static" all
+}
+scenarios=priv/child-processes
+if [ "${LENGTH:-}" = long ]; then
+	rm -rf "$musl/obj"
+	scenarios="$scenarios dns/phone docs/quickstart names/hosts-file nat/no-udp nat/relay
+	    rules/signed trust/invite"
+	check "the libraries and the programs build" build_from_sources
+else
+	check "the programs build without a warning" build
+fi
 [ "$FAILED" -eq 0 ] || done_testing
 check "wesher uses musl" sh -c 'readelf -l "$1" | grep ld-musl' sh "$musl/wesher"
 
-scenarios=priv/child-processes
-[ "${LENGTH:-}" != long ] ||
-    scenarios="$scenarios dns/phone names/hosts-file rules/signed"
 for scenario in $scenarios; do
 	check "$scenario" env WESHER_TEST_USERSPACE=1 WESHER="$musl/wesher" "regress/e2e/$scenario"
 done
