@@ -116,7 +116,7 @@ saved_living(void *arg)
 }
 
 static const struct seeds_ops saved_ops = {
-    saved_resolve, saved_attempt, saved_known, saved_living, node_random};
+    saved_resolve, saved_attempt, saved_known, saved_living, node_random, NULL};
 
 size_t
 sim_meta(const struct cluster *c, const struct node *n, uint8_t *buf)

@@ -122,8 +122,7 @@ fail_attempt(struct join *join, int64_t now, struct join_attempt *o, int error,
 	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
 		join->addrs->overlay.silent_until = now;
-	if (!failed_tried(join->failed, id, false))
-		seeds_tried(join->seeds, now, id, JOIN_FAILED, error, why);
+	seeds_tried(join->seeds, now, id, JOIN_FAILED, error, why);
 }
 
 void

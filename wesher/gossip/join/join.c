@@ -1,6 +1,6 @@
 /*
- * The entry points of join/, in the gossip process. It connects the lists of
- * hosts to try (seeds.c, failed_members.c) with the joins of swim/ and their
+ * The entry points of join/, in the gossip process. It connects the table of
+ * hosts to try (seeds.c) with the joins of swim/ and their
  * results.
  */
 #include <errno.h>
@@ -63,6 +63,7 @@ static const struct seeds_ops seeds_ops = {
     .known = on_known,
     .online = on_online,
     .random = self_random,
+    .reconnect = reconnect_try,
 };
 
 /*
@@ -159,6 +160,7 @@ join_done(struct join *join, const struct swim_join_result *res)
 		log_debug("%s is this host", at);
 		how = JOIN_SELF;
 		why = "it is this host";
+		failed_drop_own_addr(join->failed, &res->to);
 	} else if (res->former) {
 		join->rejoin.stale = res->to;
 		rejoin_schedule(join, join->self->now + US_PER_S);
@@ -178,9 +180,7 @@ join_done(struct join *join, const struct swim_join_result *res)
 		    strcmp(res->by->name, join->conf->invitation.by) == 0)
 			join->inviter_at = res->to;
 	}
-	if (!failed_tried(join->failed, id, how == JOIN_SELF))
-		seeds_tried(
-		    join->seeds, join->self->now, id, how, res->error, why);
+	seeds_tried(join->seeds, join->self->now, id, how, res->error, why);
 }
 
 void
@@ -254,13 +254,6 @@ join_members_changed(struct join *join, int64_t now)
 }
 
 void
-join_hurry(struct join *join, int64_t now)
-{
-	seeds_hurry(join->seeds, now);
-	failed_hurry(join->failed, now);
-}
-
-void
 join_tick(struct join *join, int64_t now)
 {
 	if (join->self->leaving || join->self->is_dormant)
@@ -269,8 +262,8 @@ join_tick(struct join *join, int64_t now)
 	if (clone_is_suspected(join))
 		return;
 	rejoin_tick(join, now);
-	seeds_tick(join->seeds, now);
 	reconnect_tick(join, now);
+	seeds_tick(join->seeds, now);
 	missed_leaves_tick(join, now);
 }
 

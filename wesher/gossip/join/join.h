@@ -109,6 +109,7 @@ struct reconnect {
 	 * has such a tunnel, or retries at the usual intervals.
 	 */
 	int64_t cut_off_at, fast_retry_at;
+	bool has_moved; /* since the last of these retries */
 	bool alone; /* this host has warned, and is still alone */
 };
 
@@ -219,9 +220,6 @@ void join_done(struct join *join, const struct swim_join_result *res);
  * key. */
 void join_enrolment_done(
     struct join *join, int64_t now, uint32_t id, int error, const char *why);
-/* Try all hosts that are not reached yet, without waiting for their
- * back-off. */
-void join_hurry(struct join *join, int64_t now);
 
 /* Does this host know of any other host that it could join? */
 bool join_expects_members(const struct join *join);
@@ -231,9 +229,8 @@ void join_report_problems(const struct join *join, struct problems *list);
 /* seeds.c */
 
 /*
- * Where to join the mesh, and when to try again. The targets are the hosts of
- * --join and the members of the last run. Each is tried with a growing interval
- * until it has answered once. A host of --join is tried again when no member is
+ * Where to join the mesh, and when to try again. A host of --join or a member of the last run is tried with a growing interval
+ * until it has answered once, and a failed member until it is back. A host of --join is tried again when no member is
  * at its addresses. The caller passes the time, and resolves and joins on
  * request.
  */
@@ -255,6 +252,8 @@ void seeds_drop(struct seeds *s, const struct ipport *to);
 /* The name of a target has been resolved. If n is 0, why is the reason. */
 void seeds_resolved(struct seeds *s, int64_t now, unsigned target,
     const struct ipaddr *addrs, size_t n, const char *why);
+/* Try all pending targets without waiting for their back-off. */
+void seeds_hurry(struct seeds *s, int64_t now);
 /* As seeds_hurry(), but also try the hosts of --join that were reached before.
  * If this host is alone, also try the members of the last run again. */
 void seeds_restart(struct seeds *s, int64_t now, bool alone);
@@ -267,7 +266,7 @@ bool clone_is_suspected(const struct join *join);
 /* failed_members.c */
 
 /*
- * Members that failed, as targets of joins: wesher-protocol(7), RECONNECTION.
+ * Members that failed: wesher-protocol(7), RECONNECTION.
  * The caller passes the time: now in microseconds of the monotonic clock, wall
  * in seconds since 1970.
  */

@@ -23,12 +23,6 @@ void clone_check_tick(struct join *join, int64_t now);
 /* failed_members.c */
 
 /*
- * The time between two tries of a member that failed `age` us ago: 5 seconds
- * at first, 45 from the first minute to the sixth hour, then up to 5 minutes.
- */
-int64_t failed_backoff(int64_t age);
-
-/*
  * In each slot of the wall clock the online member with the lowest weight tries
  * the target. All members other than Go wesher compute the same weights.
  */
@@ -37,7 +31,7 @@ uint64_t failed_weight(const char *target, uint64_t slot, const char *member);
 /* self is this host's name, which is copied. forget_after is in microseconds;
  * with 0 the list keeps no member. Returns NULL when out of memory. */
 struct failed_members *
-failed_new(struct join *join, const char *self, int64_t forget_after);
+failed_new(struct seeds *seeds, const char *self, int64_t forget_after);
 void failed_free(struct failed_members *f);
 
 /*
@@ -54,21 +48,13 @@ bool failed_drop(struct failed_members *f, const char *name);
 /* Count the members that are tried, which excludes the unverified ones. */
 size_t failed_count_targets(const struct failed_members *f);
 
-void failed_tick(struct failed_members *f, int64_t now, int64_t wall);
+/* Forget the members whose time is over. */
+void failed_tick(struct failed_members *f, int64_t now);
 int64_t failed_deadline(const struct failed_members *f);
-/* A join has ended; is_self is true if it reached this host. Returns false if
- * the list did not start that join. */
-bool failed_tried(struct failed_members *f, uint32_t id, bool is_self);
-/* This host's network has changed: try all members soon. */
-void failed_hurry(struct failed_members *f, int64_t now);
-/*
- * Immediately try the last few failed members that are publicly reachable, at
- * each address where no join is in progress. One address may hang while the
- * next refuses at once.
- */
-void failed_retry_now(struct failed_members *f, int64_t now);
-/* Do not wait for the joins that are under way. */
-void failed_abandon(struct failed_members *f);
+/* A join to this address has reached this host itself. */
+void failed_drop_own_addr(struct failed_members *f, const struct ipport *own);
+/* Call seeds_retry_failed() for the last few members that are publicly reachable. */
+void failed_retry_now(struct failed_members *f, int64_t now, bool has_moved);
 
 /* key_conflict.c */
 
@@ -93,13 +79,8 @@ size_t reconnect_seed_saved(struct join *join, int64_t now);
 bool reconnect_member_event(struct join *join, const struct swim_event *ev);
 void reconnect_members_changed(struct join *join, int64_t now);
 
-/* Start a join to a failed member. Returns its id, or 0 when out of memory. */
-uint32_t reconnect_try(struct join *join, const struct ipport *to);
-/* Returns why this address is not worth a try, or NULL to try it. */
-const char *reconnect_why_skip(struct join *join, const struct ipport *to);
-/* Does another online member have a failed_weight() below `than`? */
-bool reconnect_has_lower_weight(
-    struct join *join, const char *target, uint64_t slot, uint64_t than);
+/* The callback `reconnect` of struct seeds_ops; arg is the struct join. */
+uint32_t reconnect_try(void *arg, const char *name, const struct ipport *to);
 
 void reconnect_tick(struct join *join, int64_t now);
 int64_t reconnect_deadline(const struct join *join);
@@ -123,12 +104,33 @@ struct seeds_ops {
 	/* The number of online members, this host included. */
 	unsigned (*online)(void *arg);
 	uint32_t (*random)(void *arg);
+	/* Start a join to a failed member. Returns its id, or 0 if it is another
+	 * member's turn or the address is not worth a try. */
+	uint32_t (*reconnect)(
+	    void *arg, const char *name, const struct ipport *to);
 };
 
 struct seeds *seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port);
 /* Keep the back-off short for some minutes, until a join succeeds. */
 void seeds_be_eager(struct seeds *s, int64_t now);
 void seeds_free(struct seeds *s);
+
+/*
+ * The time between two tries of a target that has been failing for `age` us: a second at
+ * first, 45 from the first minute to the sixth hour, then up to 5 minutes.
+ */
+int64_t seeds_backoff(int64_t age);
+
+/* Add an address of a failed member, unless memory is short. */
+void seeds_add_failed(struct seeds *s, const char *member,
+    const struct ipport *to, int64_t failed_at, int64_t now);
+void seeds_drop_failed(struct seeds *s, const char *member);
+/*
+ * Try the member at once at each address where no join is in progress: one may hang while
+ * the next refuses. If this host has moved, the joins in progress will get no answer.
+ */
+void seeds_retry_failed(
+    struct seeds *s, const char *member, int64_t now, bool has_moved);
 
 void seeds_tick(struct seeds *s, int64_t now);
 int64_t seeds_deadline(const struct seeds *s);
@@ -152,11 +154,8 @@ unsigned seeds_count_join_hosts(const struct seeds *s);
 unsigned seeds_count_saved(const struct seeds *s);
 /* Has a join through any target succeeded? */
 bool seeds_any_reached(const struct seeds *s);
-/* Count the targets that are not reached yet. */
+/* Count the hosts of --join and of the last run that are not reached yet. */
 unsigned seeds_pending(const struct seeds *s);
-
-/* This host's network has changed: try all pending targets at once. */
-void seeds_hurry(struct seeds *s, int64_t now);
 
 /* Call fn for each host of --join that fails, with the reason; NULL while a slow try lasts. */
 void seeds_each_failure(const struct seeds *s, int64_t now,

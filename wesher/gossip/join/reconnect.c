@@ -1,10 +1,12 @@
 /*
  * Finding lost members again, in the gossip process. Members that failed are
- * tried with a join like any other (failed_members.c); the names of --join are
- * tried whenever no member is at their addresses (seeds.c). Both lists come
+ * tried with a join like any other, and the names of --join whenever no member is
+ * at their addresses. These targets of seeds.c come
  * from what this host saw itself and from its state file, never from what
  * members say about others.
  */
+#include <sys/param.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,15 +31,10 @@
 #define FAST_RETRY_DURATION	       (600 * US_PER_S)
 #define FAST_RETRY_INTERVAL	       (1 * US_PER_S)
 #define FAST_RETRY_INTERVAL_PER_MEMBER (50 * US_PER_MS)
+#define SLOT_LENGTH_S		       64 /* see failed_weight() */
 
-uint32_t
-reconnect_try(struct join *join, const struct ipport *to)
-{
-	return swim_join(join->self->swim, join->self->now, to, 0);
-}
-
-const char *
-reconnect_why_skip(struct join *join, const struct ipport *to)
+static const char *
+why_skip(struct join *join, const struct ipport *to)
 {
 	if (reconnect_is_member_at(join, to))
 		return "another member is there";
@@ -70,10 +67,12 @@ is_cut_off(const struct join *join)
  * try no target. One of the first few members usually has a lower weight, so
  * the loop ends early.
  */
-bool
-reconnect_has_lower_weight(
-    struct join *join, const char *target, uint64_t slot, uint64_t than)
+static bool
+is_turn_of_another(const struct join *join, const char *target)
 {
+	const uint64_t slot = (uint64_t)MAX(self_wall(join->self), 0) /
+			      SLOT_LENGTH_S;
+	const uint64_t than = failed_weight(target, slot, join->self->name);
 	const struct member_table *t = swim_members(join->self->swim);
 	const struct member *mb;
 	unsigned i;
@@ -89,6 +88,25 @@ reconnect_has_lower_weight(
 			return true;
 	}
 	return false;
+}
+
+uint32_t
+reconnect_try(void *arg, const char *name, const struct ipport *to)
+{
+	struct join *join = arg;
+	char buf[IPPORT_STRLEN];
+	const char *why;
+
+	if (is_turn_of_another(join, name))
+		return 0;
+	ipport_str(to, buf);
+	if ((why = why_skip(join, to)) != NULL) {
+		log_debug(
+		    "%s failed at %s and is not tried: %s", name, buf, why);
+		return 0;
+	}
+	log_debug("trying %s, which failed at %s", name, buf);
+	return swim_join(join->self->swim, join->self->now, to, 0);
 }
 
 bool
@@ -202,7 +220,7 @@ reconnect_start(struct join *join, int64_t now)
 	size_t i, kept = 0;
 
 	join->failed = failed_new(
-	    join, join->self->name, join->conf->forget_after * US_PER_S);
+	    join->seeds, join->self->name, join->conf->forget_after * US_PER_S);
 	if (join->failed == NULL)
 		fatalx("cannot start the mesh: out of memory");
 	for (i = 0; i < state->nnodes; i++, n++) {
@@ -433,7 +451,6 @@ reconnect_all(struct join *join, int64_t now)
 	const unsigned alive = swim_online(join->self->swim);
 
 	seeds_restart(join->seeds, now, alive < 2);
-	failed_hurry(join->failed, now);
 	if (alive < 2)
 		(void)reconnect_seed_saved(join, now);
 }
@@ -443,7 +460,7 @@ reconnect_moved(struct join *join, int64_t now)
 {
 	if (join->failed == NULL || !is_cut_off(join))
 		return;
-	failed_abandon(join->failed);
+	join->reconnect.has_moved = true;
 	join->reconnect.cut_off_at = join->reconnect.fast_retry_at = now;
 }
 
@@ -469,7 +486,8 @@ fast_retry(struct join *join, int64_t now)
 {
 	struct reconnect *r = &join->reconnect;
 
-	failed_retry_now(join->failed, now);
+	failed_retry_now(join->failed, now, r->has_moved);
+	r->has_moved = false;
 	r->fast_retry_at = now + FAST_RETRY_INTERVAL +
 			   swim_online(join->self->swim) *
 			       FAST_RETRY_INTERVAL_PER_MEMBER;
@@ -483,7 +501,7 @@ reconnect_tick(struct join *join, int64_t now)
 {
 	if (now >= join->reconnect.fast_retry_at)
 		fast_retry(join, now);
-	failed_tick(join->failed, now, self_wall(join->self));
+	failed_tick(join->failed, now);
 	if (now >= join->reconnect.warn_alone_at)
 		log_alone(join, now);
 	if (now >= join->reconnect.fail_missing_at) {

@@ -1,12 +1,15 @@
 /*
- * The targets of joins, in the gossip process. Each target has its own
- * interval, and is done when one of its addresses has answered. The other
- * targets are tried for ever, as a host may start later and a name may resolve
- * later.
+ * The targets of joins, in the gossip process: the hosts of --join, the members
+ * of the last run, and the members that have failed. All share one back-off,
+ * which depends on how long a target has been failing, not on the number of
+ * tries. So a member that takes over a failed one continues where the last one
+ * stopped.
  *
- * All members of a mesh usually have the same --join, so the intervals grow
- * with the number of members. Together the members try about once a second.
+ * All members of a mesh usually have the same targets. The intervals are
+ * lengthened so that together they try about once a second.
  */
+#include <sys/param.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,14 +19,21 @@
 #include "wesher/shared/lib/lib.h"
 
 #define BACKOFF_MIN	  (1 * US_PER_S)
-#define BACKOFF_MAX	  (60 * US_PER_S)
+#define LOST_BACKOFF_MIN  (5 * US_PER_S)
+#define BACKOFF_PLATEAU	  (45 * US_PER_S)
+#define BACKOFF_MAX	  (300 * US_PER_S)
+#define PLATEAU_END_AGE	  (6 * 3600 * US_PER_S)
 #define EAGER_BACKOFF_MAX (4 * US_PER_S)
 #define EAGER_DURATION	  (600 * US_PER_S)
 /* At most this many addresses of one target are tried at a time. */
 #define TARGET_JOINS_MAX 8
-/* At most this many members of the last run are tried at a time. */
-#define SAVED_JOINS_MAX 8
-#define RESOLVE_TIMEOUT (120 * US_PER_S)
+/* At most this many saved members are tried at a time, and as many failed ones. */
+#define MEMBER_JOINS_MAX 8
+/* Failed members take turns at this pace. The latest few are exempt, as they are
+ * the likeliest to return. */
+#define TURN_INTERVAL	    (1250 * US_PER_MS)
+#define RECENT_FAILURES_MAX 8
+#define RESOLVE_TIMEOUT	    (120 * US_PER_S)
 /* This is longer than any stream lives. */
 #define JOIN_TIMEOUT (300 * US_PER_S)
 /* A failure within this time may be transient, and causes no warning. */
@@ -38,14 +48,17 @@ enum target_state {
 	TARGET_DONE
 };
 
+enum target_kind { TARGET_JOIN_HOST, TARGET_SAVED, TARGET_FAILED };
+
 struct target {
-	char host[CONF_JOINLEN];
-	uint16_t port;
-	bool saved; /* a saved member; false: a host of --join */
+	TAILQ_ENTRY(target) entry;
+	enum target_kind kind;
 	enum target_state state;
-	/* the first try, the next, and the interval */
-	int64_t since, next, backoff;
-	int64_t lost_at; /* when the last member at its addresses went, or 0 */
+	unsigned number; /* identifies it to the resolver */
+	uint16_t port;
+	int64_t since, tried_at, next; /* the first try, the last, the next */
+	int64_t failing_since; /* the back-off grows from this time on */
+	bool is_lost; /* a member was at its addresses, and has gone */
 	struct ipaddr *addrs; /* from the last resolution of the name */
 	size_t naddrs, next_addr;
 	/* ids of the joins in progress; 0: free */
@@ -58,24 +71,20 @@ struct target {
 	bool warned; /* the warning that joins fail was logged */
 	int error; /* of the last try, or 0 */
 	char why[128]; /* why the last try failed */
+	char host[]; /* a name or an address; of a failed member, its name */
 };
 
 struct seeds {
 	struct seeds_ops ops;
 	void *arg;
 	uint16_t port;
-	struct target *targets;
-	unsigned n;
+	/* The failed members come last, the oldest first. */
+	TAILQ_HEAD(targets, target) targets;
+	unsigned next_number, nfailed;
+	int64_t turn_at; /* see TURN_INTERVAL */
 	bool any_reached;
 	int64_t eager_until;
 };
-
-/* Returns the end of the targets. C does not allow adding 0 to NULL. */
-static struct target *
-targets_end(const struct seeds *s)
-{
-	return s->n == 0 ? s->targets : s->targets + s->n;
-}
 
 struct seeds *
 seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port)
@@ -87,7 +96,17 @@ seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port)
 	s->ops = *ops;
 	s->arg = arg;
 	s->port = port;
+	TAILQ_INIT(&s->targets);
 	return s;
+}
+
+static void
+remove_target(struct seeds *s, struct target *t)
+{
+	TAILQ_REMOVE(&s->targets, t, entry);
+	s->nfailed -= t->kind == TARGET_FAILED;
+	free(t->addrs);
+	free(t);
 }
 
 void
@@ -95,41 +114,50 @@ seeds_free(struct seeds *s)
 {
 	if (s == NULL)
 		return;
-	while (s->n > 0)
-		free(s->targets[--s->n].addrs);
-	free(s->targets);
+	while (!TAILQ_EMPTY(&s->targets))
+		remove_target(s, TAILQ_FIRST(&s->targets));
 	free(s);
 }
 
-static int
-add_target(
-    struct seeds *s, const char *host, uint16_t port, bool saved, int64_t now)
+/* Returns NULL when out of memory. */
+static struct target *
+add_target(struct seeds *s, enum target_kind kind, const char *host,
+    uint16_t port, int64_t since)
 {
-	struct target *t;
+	struct target *t = calloc(1, sizeof(*t) + strlen(host) + 1);
+	struct target *before = TAILQ_LAST(&s->targets, targets);
 
-	t = recallocarray(s->targets, s->n, s->n + 1, sizeof(*t));
 	if (t == NULL)
-		return -1;
-	s->targets = t;
-	t = &s->targets[s->n++];
-	strlcpy(t->host, host, sizeof(t->host));
+		return NULL;
+	memcpy(t->host, host, strlen(host) + 1);
+	t->kind = kind;
 	t->port = port != 0 ? port : s->port;
-	t->saved = saved;
-	t->since = t->next = now;
-	t->backoff = BACKOFF_MIN;
-	return 0;
+	t->since = t->failing_since = t->next = since;
+	if (kind == TARGET_FAILED)
+		s->nfailed++;
+	else
+		t->number = s->next_number++;
+	while (before != NULL && before->kind == TARGET_FAILED &&
+	       (kind != TARGET_FAILED || before->since > since))
+		before = TAILQ_PREV(before, targets, entry);
+	if (before != NULL)
+		TAILQ_INSERT_AFTER(&s->targets, before, t, entry);
+	else
+		TAILQ_INSERT_HEAD(&s->targets, t, entry);
+	return t;
 }
 
 static struct target *
-find_target(const struct seeds *s, const char *host, uint16_t port, bool saved)
+find_target(const struct seeds *s, enum target_kind kind, const char *host,
+    uint16_t port)
 {
 	struct target *t;
 
-	for (t = s->targets; t != targets_end(s); t++)
-		if (t->saved == saved && t->port == port &&
+	TAILQ_FOREACH (t, &s->targets, entry)
+		if (t->kind == kind && t->port == port &&
 		    strcmp(t->host, host) == 0)
-			return t;
-	return NULL;
+			break;
+	return t;
 }
 
 static struct target *
@@ -137,7 +165,8 @@ find_saved(const struct seeds *s, const struct ipport *to)
 {
 	char host[IPADDR_STRLEN];
 
-	return find_target(s, ipaddr_str(&to->ip, host), to->port, true);
+	return find_target(
+	    s, TARGET_SAVED, ipaddr_str(&to->ip, host), to->port);
 }
 
 int
@@ -147,8 +176,10 @@ seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now)
 	struct target *t = find_saved(s, to);
 
 	if (t == NULL)
-		return add_target(
-		    s, ipaddr_str(&to->ip, host), to->port, true, now);
+		t = add_target(
+		    s, TARGET_SAVED, ipaddr_str(&to->ip, host), to->port, now);
+	if (t == NULL)
+		return -1;
 	t->disabled = false;
 	return 0;
 }
@@ -175,7 +206,8 @@ count_joins(const struct target *t)
 static void
 log_failure(struct target *t, int64_t now)
 {
-	if (t->warned || t->saved || now - t->since < WARN_DELAY) {
+	if (t->warned || t->kind != TARGET_JOIN_HOST ||
+	    now - t->since < WARN_DELAY) {
 		log_debug(
 		    "join %s port %u failed: %s", t->host, t->port, t->why);
 		return;
@@ -201,35 +233,49 @@ has_online_member(const struct seeds *s, const struct target *t)
 	return false;
 }
 
+static unsigned
+count_pending(const struct seeds *s, enum target_kind kind)
+{
+	const struct target *t;
+	unsigned n = 0;
+
+	TAILQ_FOREACH (t, &s->targets, entry)
+		n += t->kind == kind && t->state != TARGET_DONE;
+	return n;
+}
+
 /* Lengthen the interval t, so that all members together try once a second. */
 static int64_t
 scale_interval(const struct seeds *s, int64_t t)
 {
-	int64_t all = (int64_t)s->ops.online(s->arg) * US_PER_S;
-	unsigned i, n = 0;
+	const unsigned hosts = count_pending(s, TARGET_JOIN_HOST);
+	const int64_t all = (int64_t)s->ops.online(s->arg) * US_PER_S;
 
-	for (i = 0; i < s->n; i++)
-		n += s->targets[i].state != TARGET_DONE && !s->targets[i].saved;
-	all *= n > 0 ? n : 1;
-	return t < all ? all : t;
+	return MAX(t, all * MAX(hosts, 1));
 }
 
-/* Returns the time of the next try, and doubles the back-off. */
-static int64_t
-next_try_at(const struct seeds *s, struct target *t, int64_t now)
+int64_t
+seeds_backoff(int64_t age)
 {
-	int64_t wait = t->lost_at != 0 ? failed_backoff(now - t->lost_at)
-				       : t->backoff;
-	int64_t jitter = s->ops.random(s->arg) % 1000;
+	if (age < PLATEAU_END_AGE)
+		return MIN(age + BACKOFF_MIN, BACKOFF_PLATEAU);
+	return MIN(age / (PLATEAU_END_AGE / BACKOFF_PLATEAU), BACKOFF_MAX);
+}
 
-	if (now < s->eager_until && !s->any_reached)
-		wait = earlier(wait, EAGER_BACKOFF_MAX);
-	wait = scale_interval(s, wait);
-	t->backoff *= 2;
-	if (t->backoff > BACKOFF_MAX)
-		t->backoff = BACKOFF_MAX;
-	return now + wait * 3 / 4 +
-	       jitter * (wait / (t->lost_at != 0 ? 4 : 2)) / 1000;
+static int64_t
+next_try_at(const struct seeds *s, const struct target *t, int64_t now)
+{
+	int64_t wait = seeds_backoff(MAX(t->tried_at - t->failing_since, 0));
+
+	if (t->is_lost)
+		wait = MAX(wait, LOST_BACKOFF_MIN);
+	if (t->kind != TARGET_FAILED) {
+		if (now < s->eager_until && !s->any_reached)
+			wait = MIN(wait, EAGER_BACKOFF_MAX);
+		wait = scale_interval(s, wait);
+	}
+	wait -= wait / 4 * (s->ops.random(s->arg) % 1000) / 1000;
+	return MAX(t->tried_at + wait, now + BACKOFF_MIN / 2);
 }
 
 static void
@@ -237,8 +283,7 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 {
 	t->state = TARGET_DONE;
 	t->next = NEVER;
-	t->lost_at = 0;
-	t->urgent = false;
+	t->is_lost = t->urgent = false;
 	t->why[0] = '\0';
 	if (t->warned)
 		log_warnx("joined %s port %u"
@@ -247,7 +292,8 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 	t->warned = false;
 	/* No member event shows when a forwarded address stops working, so poll
 	 * it. */
-	t->forwarded = !t->disabled && !t->saved && !has_online_member(s, t);
+	t->forwarded = !t->disabled && t->kind == TARGET_JOIN_HOST &&
+		       !has_online_member(s, t);
 	if (t->forwarded)
 		t->next = now + scale_interval(s, FORWARDED_RETRY_INTERVAL);
 }
@@ -256,13 +302,15 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 static void
 finish_round(struct seeds *s, struct target *t, int64_t now)
 {
-	if (t->reached || t->disabled) {
+	/* A different member may have answered at a failed member's address. */
+	if (t->disabled || (t->reached && t->kind != TARGET_FAILED)) {
 		finish_target(s, t, now);
 		return;
 	}
 	t->state = TARGET_WAITING;
 	t->next = t->urgent ? now : next_try_at(s, t, now);
-	log_failure(t, now);
+	if (!t->reached)
+		log_failure(t, now);
 }
 
 /* Start joins to further addresses, up to TARGET_JOINS_MAX at a time. */
@@ -294,14 +342,16 @@ seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 {
 	struct target *t;
 
-	if (target >= s->n || s->targets[target].state != TARGET_RESOLVING)
+	TAILQ_FOREACH (t, &s->targets, entry)
+		if (t->number == target && t->state == TARGET_RESOLVING)
+			break;
+	if (t == NULL)
 		return;
-	t = &s->targets[target];
 	t->next_addr = 0;
 	t->state = TARGET_TRYING;
 	/* The name server may be unreachable too: then keep the last
 	 * addresses. */
-	if (n > 0 || t->lost_at == 0) {
+	if (n > 0 || !t->is_lost) {
 		free(t->addrs);
 		t->addrs = n > 0 ? calloc(n, sizeof(*addrs)) : NULL;
 		t->naddrs = t->addrs != NULL ? n : 0;
@@ -313,81 +363,113 @@ seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 	try_next_addrs(s, t, now);
 }
 
-void
-seeds_tried(struct seeds *s, int64_t now, uint32_t id, enum join_outcome how,
-    int error, const char *why)
+/* Forget the join with this id. Returns its target, or NULL. */
+static struct target *
+end_join(const struct seeds *s, uint32_t id)
 {
 	struct target *t;
 	unsigned k;
 
-	for (t = s->targets; id != 0 && t != targets_end(s); t++) {
-		for (k = 0; k < TARGET_JOINS_MAX && t->ids[k] != id; k++)
-			;
-		if (k == TARGET_JOINS_MAX)
-			continue;
-		t->ids[k] = 0;
-		if (how == JOIN_REACHED)
-			t->reached = s->any_reached = true;
-		else if (how == JOIN_SELF && t->naddrs == 1)
-			t->disabled = true;
-		else
-			set_failure(t, error, why);
-		try_next_addrs(s, t, now);
+	TAILQ_FOREACH (t, &s->targets, entry)
+		for (k = 0; id != 0 && k < TARGET_JOINS_MAX; k++)
+			if (t->ids[k] == id) {
+				t->ids[k] = 0;
+				return t;
+			}
+	return NULL;
+}
+
+void
+seeds_tried(struct seeds *s, int64_t now, uint32_t id, enum join_outcome how,
+    int error, const char *why)
+{
+	struct target *t = end_join(s, id);
+
+	if (t == NULL)
 		return;
-	}
+	if (how == JOIN_REACHED)
+		t->reached = true;
+	else if (how == JOIN_SELF && t->naddrs == 1)
+		t->disabled = true;
+	else
+		set_failure(t, error, why);
+	if (how == JOIN_REACHED && t->kind != TARGET_FAILED)
+		s->any_reached = true;
+	try_next_addrs(s, t, now);
 }
 
 static void
 restart_target(struct target *t, int64_t now)
 {
+	memset(t->ids, 0, sizeof(t->ids));
 	t->state = TARGET_WAITING;
-	t->since = t->next = now;
-	t->backoff = BACKOFF_MIN;
-	t->lost_at = 0;
-	t->reached = t->warned = false;
+	t->since = t->failing_since = t->tried_at = t->next = now;
+	t->is_lost = t->reached = t->warned = false;
 }
 
 void
 seeds_try_again(struct seeds *s, int64_t now, uint32_t id)
 {
-	struct target *t;
-	unsigned k;
+	struct target *t = end_join(s, id);
 
-	for (t = s->targets; t != targets_end(s); t++)
-		for (k = 0; k < TARGET_JOINS_MAX; k++)
-			if (t->ids[k] == id) {
-				memset(t->ids, 0, sizeof(t->ids));
-				restart_target(t, now);
-			}
+	if (t != NULL)
+		restart_target(t, now);
 }
 
 static unsigned
-count_busy_saved(const struct seeds *s)
+count_busy(const struct seeds *s, enum target_kind kind)
 {
 	const struct target *t;
 	unsigned n = 0;
 
-	for (t = s->targets; t != targets_end(s); t++)
-		n += t->saved && (t->state == TARGET_RESOLVING ||
-				     t->state == TARGET_TRYING);
+	TAILQ_FOREACH (t, &s->targets, entry)
+		n += t->kind == kind && (t->state == TARGET_RESOLVING ||
+					    t->state == TARGET_TRYING);
 	return n;
 }
 
 static void
-resolve_target(struct seeds *s, struct target *t, int64_t now)
+try_failed(struct seeds *s, struct target *t, int64_t now)
+{
+	const struct ipport to = {t->addrs[0], t->port};
+
+	t->tried_at = now;
+	t->urgent = t->reached = false;
+	if ((t->ids[0] = s->ops.reconnect(s->arg, t->host, &to)) != 0) {
+		t->state = TARGET_TRYING;
+		t->next = now + JOIN_TIMEOUT;
+	} else {
+		t->state = TARGET_WAITING;
+		t->next = next_try_at(s, t, now);
+	}
+}
+
+static void
+begin_round(struct seeds *s, struct target *t, int64_t now)
 {
 	/* One saved member is enough, because its answer lists all others. */
-	if (t->saved && s->any_reached && !t->urgent) {
+	if (t->kind == TARGET_SAVED && s->any_reached && !t->urgent) {
 		t->state = TARGET_DONE;
 		t->next = NEVER;
-	} else if (t->saved && count_busy_saved(s) >= SAVED_JOINS_MAX)
+	} else if (t->kind != TARGET_JOIN_HOST &&
+		   count_busy(s, t->kind) >= MEMBER_JOINS_MAX) {
 		t->next = now + US_PER_S;
-	else {
+	} else if (t->kind == TARGET_FAILED) {
+		try_failed(s, t, now);
+	} else {
 		t->state = TARGET_RESOLVING;
 		t->urgent = false;
+		t->tried_at = now;
 		t->next = now + RESOLVE_TIMEOUT;
-		s->ops.resolve(s->arg, (unsigned)(t - s->targets), t->host);
+		s->ops.resolve(s->arg, t->number, t->host);
 	}
+}
+
+static bool
+is_found_again(const struct seeds *s, const struct target *t)
+{
+	return t->kind == TARGET_JOIN_HOST && t->is_lost &&
+	       t->state == TARGET_WAITING && has_online_member(s, t);
 }
 
 static void
@@ -395,7 +477,7 @@ run_target(struct seeds *s, struct target *t, int64_t now)
 {
 	switch (t->state) {
 	case TARGET_RESOLVING:
-		seeds_resolved(s, now, (unsigned)(t - s->targets), NULL, 0,
+		seeds_resolved(s, now, t->number, NULL, 0,
 		    "cannot resolve the name: no answer");
 		break;
 	case TARGET_TRYING:
@@ -407,35 +489,60 @@ run_target(struct seeds *s, struct target *t, int64_t now)
 		break;
 	case TARGET_DONE:
 		restart_target(t, now);
-		resolve_target(s, t, now);
+		begin_round(s, t, now);
 		break;
 	case TARGET_WAITING:
-		if (t->lost_at != 0 && has_online_member(s, t))
+		if (is_found_again(s, t))
 			finish_target(s, t, now);
 		else
-			resolve_target(s, t, now);
+			begin_round(s, t, now);
 		break;
 	}
+}
+
+/* `newer` counts the failed members that come after t. */
+static bool
+waits_for_turn(const struct target *t, unsigned newer)
+{
+	return t->kind == TARGET_FAILED && t->state == TARGET_WAITING &&
+	       !t->urgent && newer >= RECENT_FAILURES_MAX;
 }
 
 void
 seeds_tick(struct seeds *s, int64_t now)
 {
-	unsigned i;
+	struct target *t, *longest = NULL;
+	unsigned newer = s->nfailed;
 
-	for (i = 0; i < s->n; i++)
-		if (s->targets[i].next <= now)
-			run_target(s, &s->targets[i], now);
+	TAILQ_FOREACH (t, &s->targets, entry) {
+		newer -= t->kind == TARGET_FAILED;
+		if (t->next > now)
+			continue;
+		if (!waits_for_turn(t, newer))
+			run_target(s, t, now);
+		else if (longest == NULL || t->next < longest->next)
+			longest = t;
+	}
+	if (longest != NULL && now >= s->turn_at) {
+		s->turn_at = now + TURN_INTERVAL;
+		run_target(s, longest, now);
+	}
 }
 
 int64_t
 seeds_deadline(const struct seeds *s)
 {
+	const struct target *t;
+	unsigned newer = s->nfailed;
 	int64_t d = NEVER;
-	unsigned i;
 
-	for (i = 0; i < s->n; i++)
-		d = earlier(d, s->targets[i].next);
+	TAILQ_FOREACH (t, &s->targets, entry) {
+		newer -= t->kind == TARGET_FAILED;
+		if (waits_for_turn(t, newer))
+			d = earlier(d, MAX(t->next, s->turn_at));
+		else
+			d = earlier(d, t->next);
+	}
 	return d;
 }
 
@@ -444,16 +551,15 @@ seeds_members_changed(struct seeds *s, int64_t now, bool alone)
 {
 	struct target *t;
 
-	for (t = s->targets; t != targets_end(s); t++) {
-		if (t->lost_at != 0 && t->state == TARGET_WAITING &&
-		    has_online_member(s, t))
+	TAILQ_FOREACH (t, &s->targets, entry) {
+		if (is_found_again(s, t))
 			finish_target(s, t, now);
-		if (t->state != TARGET_DONE || t->saved || t->disabled ||
-		    (t->forwarded && !alone) || t->naddrs == 0 ||
+		if (t->state != TARGET_DONE || t->kind != TARGET_JOIN_HOST ||
+		    t->disabled || (t->forwarded && !alone) || t->naddrs == 0 ||
 		    has_online_member(s, t))
 			continue;
 		restart_target(t, now);
-		t->lost_at = now;
+		t->is_lost = true;
 		t->next = next_try_at(s, t, now);
 	}
 }
@@ -461,21 +567,18 @@ seeds_members_changed(struct seeds *s, int64_t now, bool alone)
 unsigned
 seeds_count_join_hosts(const struct seeds *s)
 {
-	unsigned i, n = 0;
+	const struct target *t;
+	unsigned n = 0;
 
-	for (i = 0; i < s->n; i++)
-		n += !s->targets[i].saved && !s->targets[i].disabled;
+	TAILQ_FOREACH (t, &s->targets, entry)
+		n += t->kind == TARGET_JOIN_HOST && !t->disabled;
 	return n;
 }
 
 unsigned
 seeds_count_saved(const struct seeds *s)
 {
-	unsigned i, n = 0;
-
-	for (i = 0; i < s->n; i++)
-		n += s->targets[i].saved && s->targets[i].state != TARGET_DONE;
-	return n;
+	return count_pending(s, TARGET_SAVED);
 }
 
 bool
@@ -487,11 +590,7 @@ seeds_any_reached(const struct seeds *s)
 unsigned
 seeds_pending(const struct seeds *s)
 {
-	unsigned i, n = 0;
-
-	for (i = 0; i < s->n; i++)
-		n += s->targets[i].state != TARGET_DONE;
-	return n;
+	return count_pending(s, TARGET_JOIN_HOST) + seeds_count_saved(s);
 }
 
 void
@@ -504,12 +603,20 @@ void
 seeds_hurry(struct seeds *s, int64_t now)
 {
 	struct target *t;
+	int64_t newer = s->nfailed;
 
-	for (t = s->targets; t != targets_end(s); t++)
-		if (t->state == TARGET_WAITING) {
+	TAILQ_FOREACH (t, &s->targets, entry) {
+		newer -= t->kind == TARGET_FAILED;
+		if (t->state != TARGET_WAITING)
+			continue;
+		if (t->kind == TARGET_FAILED) {
+			t->urgent = true;
+			t->next = now + newer * US_PER_S / MEMBER_JOINS_MAX;
+		} else
 			t->next = now;
-			t->backoff = BACKOFF_MIN;
-		}
+		if (!t->is_lost)
+			t->failing_since = now;
+	}
 }
 
 void
@@ -518,9 +625,9 @@ seeds_restart(struct seeds *s, int64_t now, bool alone)
 	struct target *t;
 
 	s->any_reached = s->any_reached && !alone;
-	for (t = s->targets; t != targets_end(s); t++)
+	TAILQ_FOREACH (t, &s->targets, entry)
 		if (t->state == TARGET_DONE && !t->disabled &&
-		    (!t->saved || alone))
+		    (t->kind == TARGET_JOIN_HOST || alone))
 			restart_target(t, now);
 	seeds_hurry(s, now);
 }
@@ -534,11 +641,13 @@ seeds_add(struct seeds *s, const char *spec, int64_t now)
 
 	if (!host_port_parse(spec, host, sizeof(host), &port))
 		return -1;
-	t = find_target(s, host, port != 0 ? port : s->port, false);
+	t = find_target(s, TARGET_JOIN_HOST, host, port != 0 ? port : s->port);
 	if (t == NULL && seeds_count_join_hosts(s) >= CONF_JOIN)
 		return -1;
 	if (t == NULL)
-		return add_target(s, host, port, false, now);
+		t = add_target(s, TARGET_JOIN_HOST, host, port, now);
+	if (t == NULL)
+		return -1;
 	/* Do not interrupt a try that is under way. */
 	if (t->state == TARGET_DONE || t->state == TARGET_WAITING)
 		restart_target(t, now);
@@ -574,14 +683,60 @@ seeds_drop(struct seeds *s, const struct ipport *to)
 }
 
 void
+seeds_add_failed(struct seeds *s, const char *member, const struct ipport *to,
+    int64_t failed_at, int64_t now)
+{
+	const int64_t wait = MAX(
+	    seeds_backoff(now - failed_at), LOST_BACKOFF_MIN);
+	struct target *t = add_target(
+	    s, TARGET_FAILED, member, to->port, failed_at);
+
+	if (t == NULL)
+		return;
+	if ((t->addrs = malloc(sizeof(to->ip))) == NULL) {
+		remove_target(s, t);
+		return;
+	}
+	t->addrs[0] = to->ip;
+	t->next_addr = t->naddrs = 1;
+	t->is_lost = true;
+	/* Spread the first tries over the interval: many may fail at once. */
+	t->next = now + 1 + wait * (s->ops.random(s->arg) % 1000) / 1000;
+}
+
+void
+seeds_drop_failed(struct seeds *s, const char *member)
+{
+	struct target *t, *next;
+
+	for (t = TAILQ_FIRST(&s->targets); t != NULL; t = next) {
+		next = TAILQ_NEXT(t, entry);
+		if (t->kind == TARGET_FAILED && strcmp(t->host, member) == 0)
+			remove_target(s, t);
+	}
+}
+
+void
+seeds_retry_failed(
+    struct seeds *s, const char *member, int64_t now, bool has_moved)
+{
+	struct target *t;
+
+	TAILQ_FOREACH (t, &s->targets, entry)
+		if (t->kind == TARGET_FAILED && strcmp(t->host, member) == 0 &&
+		    !t->disabled && (t->state == TARGET_WAITING || has_moved))
+			try_failed(s, t, now);
+}
+
+void
 seeds_each_failure(const struct seeds *s, int64_t now,
     void (*fn)(void *, const char *, uint16_t, bool, int, const char *),
     void *arg)
 {
 	const struct target *t;
 
-	for (t = s->targets; t != targets_end(s); t++) {
-		if (t->saved || t->state == TARGET_DONE ||
+	TAILQ_FOREACH (t, &s->targets, entry) {
+		if (t->kind != TARGET_JOIN_HOST || t->state == TARGET_DONE ||
 		    now - t->since < WARN_DELAY)
 			continue;
 		if (t->why[0] != '\0')

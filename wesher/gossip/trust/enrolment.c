@@ -137,7 +137,7 @@ enrolment_start(struct trust *trust, int64_t now)
 static void
 join_at(struct trust *trust, int64_t now, const struct ipport *to)
 {
-	join_hurry(trust->join, now);
+	seeds_hurry(trust->join->seeds, now);
 	if (seeds_add_addr(trust->join->seeds, to, now) == 0)
 		seeds_try_now(trust->join->seeds, to, now);
 }

@@ -24,10 +24,12 @@
 #define TRIES 4096
 
 struct node {
+	struct seeds *seeds;
 	struct failed_members *r;
 	char name[16];
 	bool ours; /* it has the extension: it takes part */
 	unsigned tries;
+	int64_t due;
 };
 
 static struct {
@@ -42,9 +44,11 @@ static struct {
 	struct {
 		uint32_t id;
 		struct node *of;
+		struct ipport to;
 	} open[TRIES];
-	unsigned nopen, has_lower_weight;
+	unsigned nopen, turns;
 	unsigned by_target[FAILED_MAX + 64];
+	uint32_t last_id[FAILED_MAX + 64];
 	int64_t last[FAILED_MAX + 64], gap[FAILED_MAX + 64];
 	bool self; /* joins reach this host */
 } w;
@@ -66,13 +70,30 @@ at(unsigned i)
 	return a;
 }
 
-/* These stand in for reconnect.c. The struct join that they get is a node. */
-uint32_t
-reconnect_try(struct join *join, const struct ipport *to)
+static bool
+is_turn_of_another(const struct node *self, const char *target)
 {
-	struct node *n = (struct node *)join;
+	const uint64_t slot = (uint64_t)wall() / 64;
+	const uint64_t own = failed_weight(target, slot, self->name);
+	unsigned i;
+
+	for (i = 0; i < w.n; i++)
+		if (w.node[i].ours &&
+		    failed_weight(target, slot, w.node[i].name) < own)
+			return true;
+	return false;
+}
+
+/* This stands in for reconnect.c. */
+static uint32_t
+on_reconnect(void *arg, const char *name, const struct ipport *to)
+{
+	struct node *n = arg;
 	unsigned i = (unsigned)to->ip.b[2] << 8 | to->ip.b[3];
 
+	w.turns++;
+	if (w.hidden || is_turn_of_another(n, name))
+		return 0;
 	n->tries++;
 	if (w.last[i] != 0 && w.now - w.last[i] > w.gap[i])
 		w.gap[i] = w.now - w.last[i];
@@ -80,41 +101,23 @@ reconnect_try(struct join *join, const struct ipport *to)
 	w.by_target[i]++;
 	assert_true(w.nopen < TRIES);
 	w.open[w.nopen].of = n;
-	w.open[w.nopen++].id = ++w.id;
+	w.open[w.nopen].to = *to;
+	w.open[w.nopen++].id = w.last_id[i] = ++w.id;
 	if (++w.flying > w.most)
 		w.most = w.flying;
 	return w.id;
 }
 
-const char *
-reconnect_why_skip(struct join *join, const struct ipport *to)
+static uint32_t
+on_random(void *arg)
 {
-	(void)join;
-	(void)to;
-	return w.hidden ? "out of reach" : NULL;
-}
-
-bool
-reconnect_has_lower_weight(
-    struct join *join, const char *target, uint64_t slot, uint64_t than)
-{
-	const struct node *self = (struct node *)join;
-	unsigned i;
-
-	w.has_lower_weight++;
-	for (i = 0; i < w.n; i++)
-		if (w.node[i].ours && &w.node[i] != self &&
-		    failed_weight(target, slot, w.node[i].name) < than)
-			return true;
-	return false;
-}
-
-uint32_t
-random_u32(void)
-{
+	(void)arg;
 	w.seed = w.seed * 6364136223846793005u + 1442695040888963407u;
 	return (uint32_t)(w.seed >> 33);
 }
+
+static const struct seeds_ops ops = {
+    .random = on_random, .reconnect = on_reconnect};
 
 static void
 half(unsigned n, int64_t forget_after)
@@ -126,7 +129,8 @@ half(unsigned n, int64_t forget_after)
 
 		snprintf(nd->name, sizeof(nd->name), "m%u", i);
 		nd->ours = true;
-		nd->r = failed_new((struct join *)nd, nd->name, forget_after);
+		nd->seeds = seeds_new(&ops, nd, 7946);
+		nd->r = failed_new(nd->seeds, nd->name, forget_after);
 		assert_non_null(nd->r);
 	}
 }
@@ -147,8 +151,10 @@ teardown(void **state)
 	unsigned i;
 
 	(void)state;
-	for (i = 0; i < w.n; i++)
+	for (i = 0; i < w.n; i++) {
 		failed_free(w.node[i].r);
+		seeds_free(w.node[i].seeds);
+	}
 	return 0;
 }
 
@@ -184,12 +190,27 @@ fail_now(unsigned from, unsigned to)
 }
 
 static void
+end_join(const struct node *n, uint32_t id, enum join_outcome how)
+{
+	seeds_tried(n->seeds, w.now, id, how, 0, "refused");
+}
+
+static int64_t
+deadline(const struct node *n)
+{
+	return earlier(seeds_deadline(n->seeds), failed_deadline(n->r));
+}
+
+static void
 answer(void)
 {
 	unsigned i;
 
 	for (i = 0; i < w.nopen && !w.silent; i++) {
-		(void)failed_tried(w.open[i].of->r, w.open[i].id, w.self);
+		if (w.self)
+			failed_drop_own_addr(w.open[i].of->r, &w.open[i].to);
+		end_join(w.open[i].of, w.open[i].id,
+		    w.self ? JOIN_SELF : JOIN_FAILED);
 		w.flying--;
 	}
 	w.nopen = 0;
@@ -200,21 +221,24 @@ static unsigned
 run(int64_t until)
 {
 	unsigned i, tries = 0;
-	int64_t d = 0;
+	struct node *n;
+	int64_t d;
 
-	for (i = 0; i < w.n; i++)
-		tries -= w.node[i].tries;
+	for (n = w.node; n < w.node + w.n; n++) {
+		tries -= n->tries;
+		n->due = n->ours ? deadline(n) : NEVER;
+	}
 	for (;;) {
-		for (d = NEVER, i = 0; i < w.n; i++)
-			if (w.node[i].ours && failed_deadline(w.node[i].r) < d)
-				d = failed_deadline(w.node[i].r);
-		if (d > until)
+		for (n = w.node, i = 1; i < w.n; i++)
+			if (w.node[i].due < n->due)
+				n = &w.node[i];
+		if ((d = n->due) > until)
 			break;
 		w.now = d > w.now ? d : w.now;
-		for (i = 0; i < w.n; i++)
-			if (w.node[i].ours)
-				failed_tick(w.node[i].r, w.now, wall());
+		failed_tick(n->r, w.now);
+		seeds_tick(n->seeds, w.now);
 		answer();
+		n->due = deadline(n);
 	}
 	w.now = until;
 	for (i = 0; i < w.n; i++)
@@ -248,8 +272,8 @@ test_unverified_are_only_listed(void **state)
 	}
 	assert_int_equal(failed_count(f), FAILED_MAX);
 	assert_true(failed_drop(f, "t0"));
-	failed_hurry(f, w.now);
-	failed_retry_now(f, w.now);
+	seeds_hurry(w.node[0].seeds, w.now);
+	failed_retry_now(f, w.now, false);
 	(void)run(73 * HOUR);
 	assert_int_equal(w.node[0].tries, 0);
 	assert_int_equal(failed_count(f), 0);
@@ -261,14 +285,14 @@ test_backoff(void **state)
 	int64_t age, b, last = 0;
 
 	(void)state;
-	assert_true(failed_backoff(0) == 5 * US_PER_S);
-	assert_true(failed_backoff(60 * US_PER_S) == 45 * US_PER_S);
-	assert_true(failed_backoff(6 * HOUR - 1) == 45 * US_PER_S);
-	assert_true(failed_backoff(12 * HOUR) == 90 * US_PER_S);
-	assert_true(failed_backoff(40 * HOUR) == 300 * US_PER_S);
-	assert_true(failed_backoff(INT64_MAX) == 300 * US_PER_S);
+	assert_true(seeds_backoff(0) == 1 * US_PER_S);
+	assert_true(seeds_backoff(60 * US_PER_S) == 45 * US_PER_S);
+	assert_true(seeds_backoff(6 * HOUR - 1) == 45 * US_PER_S);
+	assert_true(seeds_backoff(12 * HOUR) == 90 * US_PER_S);
+	assert_true(seeds_backoff(40 * HOUR) == 300 * US_PER_S);
+	assert_true(seeds_backoff(INT64_MAX) == 300 * US_PER_S);
 	for (age = 0; age < 80 * HOUR; age += 7 * US_PER_S) {
-		b = failed_backoff(age);
+		b = seeds_backoff(age);
 		assert_true(b >= last);
 		assert_true(b <= (age < 6 * HOUR ? 45 : 300) * US_PER_S);
 		last = b;
@@ -399,9 +423,9 @@ test_few_looks(void **state)
 	half(2, 72 * HOUR);
 	fail_now(0, 1000);
 	run(t0 + HOUR);
-	w.has_lower_weight = 0;
+	w.turns = 0;
 	run(t0 + 2 * HOUR);
-	assert_between(w.has_lower_weight, 1, 2 * 2 * 3600);
+	assert_between(w.turns, 1, 2 * 2 * 3600);
 }
 
 static void
@@ -419,7 +443,7 @@ test_forgotten_after(void **state)
 	assert_int_equal(failed_count(w.node[0].r), 1);
 	run(t0 + 3 * HOUR + 60 * US_PER_S);
 	assert_int_equal(failed_count(w.node[0].r), 0);
-	assert_true(failed_deadline(w.node[0].r) == NEVER);
+	assert_true(deadline(&w.node[0]) == NEVER);
 }
 
 /* Entries of the state file: too old ones are dropped, and the clock may have
@@ -545,9 +569,6 @@ test_few_in_flight(void **state)
 	assert_int_equal(w.most, 8);
 	/* A try that never ends does not block the others. */
 	assert_true(run(t0 + 3 * HOUR) > 8);
-	/* Its late result is ignored. */
-	assert_false(failed_tried(w.node[0].r, 1, false));
-	assert_false(failed_tried(w.node[0].r, 0, false));
 }
 
 /* Two of a thousand are left. They are tried soon, not at the pace of a
@@ -586,10 +607,11 @@ test_further_addresses(void **state)
 	assert_true(failed_add(f, w.now, wall(), &e));
 	w.silent = true;
 	assert_int_equal(run(w.now + 60 * US_PER_S), 3);
-	assert_true(failed_tried(f, 1, false));
-	assert_true(failed_tried(f, 2, true));
-	assert_int_equal(run(w.now + 60 * US_PER_S), 0);
-	assert_true(failed_tried(f, 3, false));
+	failed_drop_own_addr(f, &e.also[0]);
+	end_join(&w.node[0], w.last_id[1], JOIN_FAILED);
+	end_join(&w.node[0], w.last_id[2], JOIN_SELF);
+	end_join(&w.node[0], w.last_id[3], JOIN_FAILED);
+	assert_int_equal(get(f, 0)->also[0].ip.len, 0);
 	assert_int_equal(run(w.now + 60 * US_PER_S), 2);
 	assert_int_equal(w.by_target[1], 2);
 	assert_int_equal(w.by_target[2], 1);
@@ -610,14 +632,13 @@ test_a_call_does_not_wait_for_other_addresses(void **state)
 	half(1, 72 * HOUR);
 	f = w.node[0].r;
 	assert_true(failed_add(f, w.now, wall(), &e));
-	failed_retry_now(f, w.now);
-	assert_true(failed_tried(f, 2, false));
-	failed_retry_now(f, w.now);
+	failed_retry_now(f, w.now, false);
+	end_join(&w.node[0], 2, JOIN_FAILED);
+	failed_retry_now(f, w.now, false);
 	assert_int_equal(w.by_target[1], 1);
 	assert_int_equal(w.by_target[2], 2);
 	/* This host has moved into the server's LAN. */
-	failed_abandon(f);
-	failed_retry_now(f, w.now);
+	failed_retry_now(f, w.now, true);
 	assert_int_equal(w.by_target[1], 2);
 }
 
@@ -631,7 +652,7 @@ test_hurry(void **state)
 	half(1, 72 * HOUR);
 	fail_now(0, 20);
 	run(t0 + 20 * HOUR);
-	failed_hurry(w.node[0].r, w.now);
+	seeds_hurry(w.node[0].seeds, w.now);
 	assert_true(run(w.now + 5 * US_PER_S) >= 20);
 }
 

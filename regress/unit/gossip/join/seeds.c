@@ -68,7 +68,7 @@ on_random(void *arg)
 }
 
 static const struct seeds_ops ops = {
-    on_resolve, on_attempt, on_known, on_online, on_random};
+    on_resolve, on_attempt, on_known, on_online, on_random, NULL};
 
 static int
 setup(void **state)
