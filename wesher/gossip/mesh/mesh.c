@@ -428,7 +428,7 @@ mesh_woke(struct mesh *m, int64_t now, int64_t slept)
 		return;
 	peers_woke(m->self.peers, now);
 	swim_woke(m->self.swim, now, slept);
-	join_hurry(&m->join, now);
+	seeds_hurry(m->join.seeds, now);
 }
 
 int64_t

@@ -137,14 +137,20 @@ write_state(struct mesh *m)
 
 /* The cost of a save grows with the members, so it waits while many join. */
 static void
-save_soon(struct mesh *m, int64_t now)
+save_soon(struct mesh *m, int64_t now, bool is_paced)
 {
 	unsigned n = swim_members(m->self.swim)->n;
 	int64_t delay = SAVE_DELAY + n * SAVE_DELAY_PER_MEMBER;
 
-	if (m->save.at == NEVER)
+	if (m->save.failed && m->save.at != NEVER)
+		return;
+	if (is_paced && m->save.allowed_at > now + delay) {
+		m->save.at = earlier(m->save.at, m->save.allowed_at);
+		return;
+	}
+	if (m->save.at > now + delay)
 		m->save.changed_at = now;
-	else if (n < MANY_MEMBERS || m->save.failed ||
+	else if (n < MANY_MEMBERS ||
 		 m->save.at >= m->save.changed_at + SAVE_DELAYS_MAX * delay)
 		return;
 	m->save.at = now + delay;
@@ -210,10 +216,8 @@ save_hook(void *arg, enum save_when when)
 
 	if (when == SAVE_NOW)
 		save_now(m, m->self.now);
-	else if (when == SAVE_SOON)
-		save_soon(m, m->self.now);
-	else
+	else if (when == SAVE_NEXT_TICK)
 		m->save.at = m->self.now;
-	if (m->save.at < m->save.allowed_at)
-		m->save.at = m->save.allowed_at;
+	else
+		save_soon(m, m->self.now, when == SAVE_SOON);
 }

@@ -88,7 +88,7 @@ save_new_addr(struct routes *routes)
 	    swim_members(self->swim)->n < PROMPT_SAVE_MEMBERS_MAX &&
 	    bucket_take(&routes->immediate_save_limit, self->now / US_PER_MS);
 
-	self_save(self, is_immediate ? SAVE_NEXT_TICK : SAVE_SOON);
+	self_save(self, is_immediate ? SAVE_NEXT_TICK : SAVE_SHORTLY);
 }
 
 void

@@ -103,7 +103,8 @@ struct self_ops {
 enum save_when {
 	SAVE_NOW, /* before self_save() returns */
 	SAVE_NEXT_TICK,
-	SAVE_SOON /* after a delay that collects further changes */
+	SAVE_SHORTLY, /* after a delay that collects further changes */
+	SAVE_SOON /* the same, but later after a burst of saves */
 };
 
 /* The only calls from a module up to mesh/. Metadata and saved state have

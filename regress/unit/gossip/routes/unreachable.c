@@ -170,6 +170,38 @@ test_killed_after_a_join(void **state)
 	assert_int_equal(told("node3"), 3 * DAY);
 }
 
+/* Other changes wait for their save after such a burst. */
+static void
+killed_after_many_saves(bool is_prompt)
+{
+	const struct node newcomer = {"node4", 4, 1, 5, MSG_S_ALIVE};
+	unsigned i;
+
+	join_two();
+	for (i = 0; i < 200; i++)
+		self_save(&w.mesh->self, SAVE_NOW);
+	if (!is_prompt)
+		w.mesh->routes.immediate_save_limit.burst = 0;
+	alive(&newcomer);
+	run_for(is_prompt ? US_PER_MS : US_PER_S, true);
+	reboot(0);
+	assert_int_equal(told("node4"), 3 * DAY);
+}
+
+static void
+test_killed_after_many_saves(void **state)
+{
+	(void)state;
+	killed_after_many_saves(true);
+}
+
+static void
+test_killed_after_many_new_addresses(void **state)
+{
+	(void)state;
+	killed_after_many_saves(false);
+}
+
 /* The tunnel of a member that has left is held down, so no list of members has it. */
 static void
 test_killed_while_held(void **state)
@@ -314,9 +346,11 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_start), T(test_clock_behind),
 	    T(test_many_lost), T(test_killed_after_a_join),
-	    T(test_killed_while_held), T(test_killed_while_others_are_missing),
-	    T(test_name_outside_utf8), T(test_old_device),
-	    T(test_without_tunnel), T(test_comes_and_goes), T(test_list)};
+	    T(test_killed_after_many_saves),
+	    T(test_killed_after_many_new_addresses), T(test_killed_while_held),
+	    T(test_killed_while_others_are_missing), T(test_name_outside_utf8),
+	    T(test_old_device), T(test_without_tunnel), T(test_comes_and_goes),
+	    T(test_list)};
 
 	ops.save = save_to_disk;
 	return cmocka_run_group_tests_name("vacant", tests, NULL, NULL);
