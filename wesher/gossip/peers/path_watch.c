@@ -1,6 +1,7 @@
 /*
  * What the counters mean for a path, in the gossip process. They show that a
  * search has succeeded, which path a tunnel takes, and when it falls silent.
+ * A tunnel is silent when its next packet is overdue: see expected_interval().
  * One-way traffic is silent too, so silence only starts a check.
  */
 #include "wesher/shared/lib/lib.h"
@@ -188,23 +189,41 @@ path_watch_up(struct peers *ps, struct peer *p)
 	liveness_poll_in(ps, COUNTERS_AGE_MAX);
 }
 
-/* Has the expected traffic or keepalive failed to arrive? */
-static bool
-is_silent(const struct peers *ps, const struct peer *p)
+static int64_t
+quiet_for(const struct peers *ps, const struct peer *p)
 {
-	const struct path_watch *w = &p->path->watch;
-	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
-	const int64_t quiet = ps->now - heard_at;
-
-	if (p->live.sent_at > heard_at || p->handshake == 0 ||
-	    p->live.traffic_at - POLL_INTERVAL_BUSY * 3 / 2 > w->busy_since)
-		return quiet > SILENCE_MAX;
-	return quiet > KEEPALIVE_TIMEOUT &&
-	       (p->want.behind_nat || p->path->type == PEERS_PATH_RELAYED);
+	return ps->now - MAX(p->live.received_at, p->path->watch.up_at);
 }
 
 static bool
-is_cut_off(const struct peers *ps, const struct peer *p)
+carries_stream(const struct peer *p)
+{
+	return p->live.traffic_at > p->path->watch.stream_since &&
+	       p->path->type != PEERS_PATH_LAN;
+}
+
+/* Within what time is the next packet due, going by what the tunnel has carried? */
+static int64_t
+expected_interval(const struct peer *p)
+{
+	const struct path_watch *w = &p->path->watch;
+	const bool awaits_reply = p->live.sent_at >
+				  MAX(p->live.received_at, w->up_at);
+	const bool is_busy = p->live.traffic_at - POLL_INTERVAL_BUSY * 3 / 2 >
+			     w->busy_since;
+
+	if (carries_stream(p))
+		return POLL_INTERVAL_STREAM;
+	if (awaits_reply || is_busy || p->handshake == 0)
+		return SILENCE_MAX;
+	if (p->want.behind_nat || p->path->type == PEERS_PATH_RELAYED)
+		return KEEPALIVE_TIMEOUT;
+	return NEVER;
+}
+
+/* Has a member reported a new endpoint of this host while packets were late? */
+static bool
+is_readdressed(const struct peers *ps, const struct peer *p)
 {
 	return p->want.behind_nat && p->path->type == PEERS_PATH_DIRECT &&
 	       p->path->watch.stalled_at > p->live.received_at &&
@@ -236,21 +255,8 @@ path_watch_stalled(struct peers *ps, struct peer *p)
 		path_send_ping(ps, q, 0);
 }
 
-/* Unless pings are known to pass, the only answer may be a keepalive. */
 static void
-check_silence(struct peers *ps, struct peer *p)
-{
-	path_event(ps, p, ON_DOUBT, "the tunnel is silent");
-	p->path->waits_for_keepalive = !p->path->pings_pass;
-}
-
-/*
- * Follow a stream closely, so that the tunnel can leave for a relay as soon as
- * its NAT router has a new address. A pause alone is no reason to leave, and
- * neither is a member's report alone. Returns true while the stream lasts.
- */
-static bool
-watch_stream(struct peers *ps, struct peer *p)
+track_stream(const struct peers *ps, struct peer *p)
 {
 	struct path_watch *w = &p->path->watch;
 	const int64_t pause = ps->now - p->live.traffic_at;
@@ -260,29 +266,39 @@ watch_stream(struct peers *ps, struct peer *p)
 	else if (pause > STREAM_PAUSE_MAX ||
 		 w->stream_since > p->live.traffic_at - STREAM_DURATION_MIN)
 		w->stream_since = NEVER;
-	else
-		path_watch_stalled(ps, p);
-	return p->live.traffic_at > w->stream_since &&
-	       p->path->type != PEERS_PATH_LAN;
 }
 
-/* A check of an idle tunnel would cost more than its other traffic. So first wait a round
- * trip for the answer to what was sent, or to a single ping. */
-static bool
-awaits_answer(struct peers *ps, struct peer *p)
+/*
+ * The cheapest step comes first. A pause in a stream is no reason to leave the path, unless a
+ * member reports that this host has a new endpoint. A check of an idle tunnel would cost more
+ * than its other traffic, so the answer to what was sent, or to one ping, gets a round trip.
+ * Returns the time until the next reading.
+ */
+static int64_t
+handle_silence(struct peers *ps, struct peer *p)
 {
 	struct path_watch *w = &p->path->watch;
-	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
+	const int64_t heard_at = ps->now - quiet_for(ps, p);
+	const int64_t timeout = path_timeout(p, path_rtt(p), 1);
+	const bool is_idle = p->handshake != 0 &&
+			     ps->now - MAX(p->live.traffic_at, w->up_at) >=
+				 2 * POLL_INTERVAL_BUSY;
 
-	if (p->handshake == 0 || ps->now - MAX(p->live.traffic_at, w->up_at) <
-				     2 * POLL_INTERVAL_BUSY)
-		return false;
-	if (w->silent_at <= heard_at) {
+	if (carries_stream(p)) {
+		path_watch_stalled(ps, p);
+		return POLL_INTERVAL_STREAM;
+	}
+	if (is_idle && w->silent_at <= heard_at) {
 		w->silent_at = ps->now;
 		if (p->live.sent_at <= heard_at)
 			path_send_ping(ps, p, 0);
 	}
-	return ps->now - w->silent_at < path_timeout(p, path_rtt(p), 1);
+	if (is_idle && ps->now - w->silent_at < timeout)
+		return timeout;
+	path_event(ps, p, ON_DOUBT, "the tunnel is silent");
+	/* Unless pings are known to pass, the only answer may be a keepalive. */
+	p->path->waits_for_keepalive = !p->path->pings_pass;
+	return POLL_INTERVAL_BUSY;
 }
 
 /* Returns the time until the tunnel needs the next reading. */
@@ -292,15 +308,13 @@ watch_working_path(struct peers *ps, struct peer *p)
 	struct path_watch *w = &p->path->watch;
 	const int64_t used_at = MAX(p->live.traffic_at, p->live.sent_at);
 
-	if (is_silent(ps, p) && awaits_answer(ps, p))
-		return path_timeout(p, path_rtt(p), 1);
-	if (ps->now - p->live.traffic_at > SILENCE_MAX && !is_silent(ps, p))
+	if (quiet_for(ps, p) >= expected_interval(p))
+		return handle_silence(ps, p);
+	if (ps->now - p->live.traffic_at > SILENCE_MAX)
 		w->busy_since = NEVER;
 	else if (w->busy_since == NEVER)
 		w->busy_since = ps->now;
-	if (is_silent(ps, p))
-		check_silence(ps, p);
-	else if (p->handshake != 0)
+	if (p->handshake != 0)
 		follow_endpoint(ps, p);
 	return p->handshake == 0 || ps->now - used_at <= SILENCE_MAX
 		   ? POLL_INTERVAL_BUSY
@@ -322,6 +336,7 @@ path_watch_counters_read(struct peers *ps, struct peer *p)
 	if (p->has_stat && !t->endpoint_pending &&
 	    ps->req.stats_at >= t->watch.since) {
 		t->watch.since = ps->req.stats_at;
+		track_stream(ps, p);
 		if (received && path_is_searching(p))
 			path_traffic_received(ps, p);
 		else if (p->state == PATH_UP && !path_rest_if_idle(ps, p))
@@ -334,9 +349,9 @@ path_watch_counters_read(struct peers *ps, struct peer *p)
 		else if (p->state == PATH_CONNECTING &&
 			 ipaddr_is_loopback(&t->endpoint.ip))
 			wait = 2 * COUNTERS_AGE_MAX;
-		if (watch_stream(ps, p))
+		if (carries_stream(p))
 			wait = POLL_INTERVAL_STREAM;
-		if (is_cut_off(ps, p))
+		if (is_readdressed(ps, p))
 			path_lost(ps, p, "this host has a new endpoint");
 	} else if (p->state == PATH_UP && p->has_stat) {
 		liveness_poll_in(ps, COUNTERS_AGE_MAX);
