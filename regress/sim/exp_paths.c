@@ -35,6 +35,9 @@ static const unsigned rare[] = {223, 251, 327, 367, 522, 641, 838, 877, 1003,
     1168, 1182, 1326, 1378, 1462, 1477, 1487, 1503, 1517, 1600, 1773, 1930,
     2171, 2197, 2329, 2397, 2525, 2547, 2782, 2848, 3037, 3107, 3120, 3305,
     3442, 3737, 4127, 4684, 5353, 5753, 5827, 6837, 8139, 8392, 9982, 84003};
+/* The same, with resting paths if the seed is odd. */
+static const unsigned rare_resting[] = {
+    91015, 91181, 96001, 96279, 96445, 120496};
 
 enum fault { NO_TUNNEL, NOT_BEST, DECLARED_FAILED, FAULTS };
 static const char *const ways[] = {"none", "TCP", "relayed", "direct"};
@@ -387,9 +390,13 @@ main(int argc, char **argv)
 			  : seeds[o.length];
 	for (k = 0; k < (o.verbose > 0 ? 1 : n); k++)
 		run_seed(&t, o.seed + k, o.verbose);
-	if (o.verbose == 0 && o.length == SIM_SHORT)
+	if (o.verbose == 0 && o.length == SIM_SHORT) {
 		for (k = 0; k < sizeof(rare) / sizeof(rare[0]); k++)
 			run_seed(&t, rare[k], 0);
+		for (k = 0; k < sizeof(rare_resting) / sizeof(rare_resting[0]);
+		     k++)
+			run_seed(&t, rare_resting[k], 0);
+	}
 	report(&t);
 	return 0;
 }

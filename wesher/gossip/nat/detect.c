@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/shared/lib/lib.h"
 #include "wesher/gossip/nat/nat_int.h"
@@ -127,7 +128,8 @@ is_in_lan(const struct nat *nat, const struct ipaddr *ip)
 
 	return !local_addr_is_public(nat->conf, ip) ||
 	       ipaddr_same_lan(&u->announced, ip) ||
-	       ipaddr_same_lan(&u->other, ip);
+	       ipaddr_same_lan(&u->other, ip) ||
+	       local_addr_is_on_link(&u->net, ip);
 }
 
 static uint32_t
@@ -347,17 +349,23 @@ scope_of_member(
 	return at->ip.len == 4 ? SCOPE_IPV4 : SCOPE_IPV6;
 }
 
-bool
-nat_detect_has_tester(const struct nat *nat)
+static bool
+has_tester_above(const struct nat *nat, enum test_scope scope)
 {
 	const struct member_table *t = swim_members(nat->self->swim);
 	struct ipport at;
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (scope_of_member(nat, t->list[i], &at) > SCOPE_LAN)
+		if (scope_of_member(nat, t->list[i], &at) > scope)
 			return true;
 	return false;
+}
+
+bool
+nat_detect_has_tester(const struct nat *nat)
+{
+	return has_tester_above(nat, SCOPE_LAN);
 }
 
 bool
@@ -398,7 +406,8 @@ enum rating {
 	TESTER_DOUBTFUL,
 	TESTER_IPV6,
 	TESTER_IPV4,
-	TESTER_DECISIVE /* its last result is in question */
+	TESTER_DECISIVE, /* its last result is in question */
+	TESTER_FIRST_IPV4 /* it can tell what no test has told yet */
 };
 
 static enum rating
@@ -411,7 +420,13 @@ rate_tester(const struct nat *nat, const struct member *by,
 		return TESTER_SILENT;
 	/* The public address of this host's own NAT router needs
 	 * hairpinning. */
-	if (ipaddr_eq(&at->ip, &nat->mapping.router_addr) || !by->answered)
+	if (ipaddr_eq(&at->ip, &nat->mapping.router_addr))
+		return TESTER_DOUBTFUL;
+	/* The last of the quick retries is left to the other members. */
+	if (v == SCOPE_IPV4 && nat->detect.scope < SCOPE_IPV4 &&
+	    nat->detect.unanswered < QUICK_RETRIES_MAX)
+		return TESTER_FIRST_IPV4;
+	if (!by->answered)
 		return TESTER_DOUBTFUL;
 	/* After a failure, ask the member that came in before. Otherwise ask the
 	 * member that did not, since the ports may have been opened for it. */
@@ -434,7 +449,7 @@ ask_best_tester(struct nat *nat, int64_t now)
 	struct ipport at, to;
 	const struct member *by;
 
-	for (i = 0; i < t->n && best_rating != TESTER_DECISIVE; i++) {
+	for (i = 0; i < t->n && best_rating != TESTER_FIRST_IPV4; i++) {
 		by = t->list[(from + i) % t->n];
 		v = scope_of_member(nat, by, &at);
 		if ((rating = rate_tester(nat, by, &at, v)) > best_rating) {
@@ -522,7 +537,8 @@ may_change_result(
     const struct nat *nat, const struct nat_test *t, enum test_scope v)
 {
 	if (v == SCOPE_LAN && nat->self->behind_nat &&
-	    (t->is_for_join || nat->mapping.router_addr.len != 0))
+	    (t->is_for_join || nat->mapping.router_addr.len != 0 ||
+		nat->mapping.source[0].len != 0))
 		return false;
 	if (v == SCOPE_LAN && t->is_for_join && has_forwarded_ports(nat))
 		return false;
@@ -534,8 +550,12 @@ finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 {
 	const enum test_scope v = scope_of_test(nat, t);
 	const bool reached = shows_reachable(nat, t);
+	char tester[IPADDR_STRLEN], observed[IPADDR_STRLEN];
 	struct nat_detect *r = &nat->detect;
 
+	log_debug("NAT test by %s: seen at %s, and %s",
+	    ipaddr_str(&t->tester, tester), ipaddr_str(&t->observed, observed),
+	    reached ? "reached" : "not reached");
 	t->wait_until = NEVER;
 	/* Keep the entry of a failed test, since a dial-back may come late. */
 	if (reached)
@@ -571,7 +591,7 @@ finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 	nat->addrs->underlay.observed = t->observed;
 	apply_result(nat, now, reached);
 	kept_addr_apply_nat_result(nat->addrs, now, reached);
-	if (needs_retests(nat))
+	if (needs_retests(nat) || has_tester_above(nat, v))
 		schedule_retest(nat, now);
 }
 

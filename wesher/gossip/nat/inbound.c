@@ -89,16 +89,10 @@ static bool
 is_outside(const struct nat *nat, const struct ipaddr *ip)
 {
 	const struct priv_net *net = &nat->addrs->underlay.net;
-	struct ipaddr own;
-	unsigned i;
 
-	for (i = 0; ip->len == 16 && i < net->naddr && i < PRIV_NET_ADDRS; i++)
-		if (priv_ip_from(&own, &net->addr[i]) &&
-		    ipaddr_same_lan(&own, ip))
-			return false;
 	return local_addr_is_public(nat->conf, ip) &&
-	       !local_addr_is_own(net, ip) && !ipaddr_is_loopback(ip) &&
-	       !ipaddr_is_linklocal(ip) &&
+	       !local_addr_is_on_link(net, ip) && !local_addr_is_own(net, ip) &&
+	       !ipaddr_is_loopback(ip) && !ipaddr_is_linklocal(ip) &&
 	       !ipaddr_eq(ip, &nat->mapping.source[0]) &&
 	       !ipaddr_eq(ip, &nat->mapping.router_addr) &&
 	       !is_at_same_site(nat, ip);

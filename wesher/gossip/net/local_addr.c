@@ -166,6 +166,19 @@ local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip)
 }
 
 bool
+local_addr_is_on_link(const struct priv_net *net, const struct ipaddr *ip)
+{
+	struct ipaddr own;
+	unsigned i;
+
+	for (i = 0; ip->len == 16 && i < net->naddr && i < PRIV_NET_ADDRS; i++)
+		if (priv_ip_from(&own, &net->addr[i]) &&
+		    ipaddr_same_lan(&own, ip))
+			return true;
+	return false;
+}
+
+bool
 local_addr_is_transient(const struct priv_net *net, const struct ipaddr *ip)
 {
 	return is_listed(net, net->naddr, net->ndeprecated, ip);

@@ -338,6 +338,8 @@ bool local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
 
 /* Is ip assigned to an interface of this host? */
 bool local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip);
+/* Is ip in one of this host's IPv6 subnets? */
+bool local_addr_is_on_link(const struct priv_net *net, const struct ipaddr *ip);
 /* Is ip a temporary or deprecated IPv6 address of this host? Those are not
  * announced, and local_addr_is_own() does not count them. */
 bool

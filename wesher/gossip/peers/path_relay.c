@@ -316,12 +316,16 @@ path_endpoint_is_relay(
 {
 	const struct peer *q;
 	struct path_relay *r = &p->path->relay;
+	const struct relay_port was = r->port;
 	struct ipport port;
 
 	if (ipport_cmp(at, &r->noticed.at) == 0)
 		r->port = r->noticed;
 	else if (ipport_cmp(at, &r->former.at) == 0)
 		r->port = r->former;
+	/* If the ends have chosen different relays, WireGuard may roam back. */
+	if (ipport_cmp(&was.at, &r->port.at) != 0)
+		r->former = was;
 	if (ipport_cmp(at, &r->port.at) == 0)
 		return true;
 	if (!has_adopted_endpoint(ps, p) || !ps->cfg.seen_relay ||

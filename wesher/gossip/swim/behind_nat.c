@@ -16,7 +16,8 @@
  * The counters are read every 5 s. */
 #define KEEPALIVE_SILENCE_MAX (32 * US_PER_S)
 /* For each publicly reachable member: the more there are, the less each matters. */
-#define PUBLIC_SILENCE_MAX (40 * US_PER_S)
+#define PUBLIC_SILENCE_MAX  (40 * US_PER_S)
+#define RESTING_SILENCE_MAX (30 * US_PER_S) /* for each two of them */
 
 /* The magic "wX", and 32 capability bits. The lowest means NAT support. */
 static const uint8_t nat_mark[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
@@ -64,12 +65,13 @@ behind_nat_host_is_up(const struct swim *s, const struct member *m)
 {
 	int64_t silence = s->self->tunnel_only ? SWIM_REKEY_SILENCE_MAX
 					       : KEEPALIVE_SILENCE_MAX;
-	unsigned reachable = behind_nat_count_public(s);
+	const unsigned reachable = behind_nat_count_public(s);
 
 	/* Where paths rest, no other tunnel shows that this host is cut off. */
-	if (behind_nat_paths_may_rest(s))
-		reachable = (reachable + 1) / 2;
-	if (!m->tunnel_only)
+	if (!m->tunnel_only && behind_nat_paths_may_rest(s))
+		silence = earlier(
+		    silence, (reachable + 1) / 2 * RESTING_SILENCE_MAX);
+	else if (!m->tunnel_only)
 		silence = earlier(silence, reachable * PUBLIC_SILENCE_MAX);
 	return (s->self->tunnel_only || m->tunnel_only) &&
 	       s->ops->tunnel_received(m, s->now - silence);
