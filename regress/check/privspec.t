@@ -14,8 +14,6 @@ same() { # WHAT PAGE'S SOURCES' SOURCE...
 same options 's/^\.(Op )?Fl -([a-z-]+).*/\2/p' \
     's/.*strcmp\([][*a-z0-9]+, "--([a-z-]+)"\).*/\1/p' \
     "priv/main.c wesher/command/launch/priv_task.c"
-same descriptors 's/^\.It Dv HANDOVER_FD_([A-Z_]+) Ta.*/\1/p' \
-    '/_END/d;s/^	HANDOVER_FD_([A-Z_]+).*/\1/p' common/boundary/boundary.h
 sed -n 's/^	CALL_\([A-Z0-9_]*\),.*/\1/p' common/calls/calls.h |
     awk '{ print NR - 1, $1 }' >"$OUT/calls"
 same "calls and their numbers" 's/^\.It ([0-9]+) Ta ([A-Z0-9_]+) Ta.*/\1 \2/p' p "$OUT/calls"
@@ -31,11 +29,11 @@ same refusals 's/^\.It Er ([A-Z]+)$/\1/p' 's/^	    \{(E[A-Z]+), ".*/\1/p' \
 # The headers also have constants that are no limits of the boundary.
 {
 	sed -n '/^\/\* check\.c/,/^\/\* hostname\.c/p' common/values/values.h
-	sed -n '/^#define PRIV_VERSION/,$p' common/boundary/boundary.h
+	sed -n '/PRIV_FD_/d;/^#define PRIV_VERSION/,$p' common/boundary/boundary.h
 	grep '^#define CALL_BATCH' common/calls/calls.h
 	sed '/^#define EXPELLED_MAX/d;/^#define RESOLV_MAX/d' wesher/policy/policy.h
 } >"$OUT/limits.h"
-same limits '/HANDOVER/d;/^\.It Dv/{s/,([0-9]{3}) /\1 /;s/.*Dv (.*) Ta ([0-9]+) Ta.*/\1 \2/p;}' \
+same limits '/^\.It Dv/{s/,([0-9]{3}) /\1 /;s/.*Dv (.*) Ta ([0-9]+) Ta.*/\1 \2/p;}' \
     's/^(#define |	)([A-Z_]+)[ 	=]+([0-9]+)(,? .*|,)?$/\2 \3/p' \
     "$OUT/limits.h"
 done_testing
