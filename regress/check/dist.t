@@ -35,10 +35,12 @@ for p in $programs; do
 done
 check "it tells its version" [ "$("$O/wesher" --version)" = "wesher $version" ]
 no_git() {
-	! (cd "$OUT/one/wesher-$version" && GIT_CEILING_DIRECTORIES="$OUT" \
-	    "$MAKE" -s dist) >"$OUT/said" 2>&1 && grep -q 'commit' "$OUT/said"
+	git init -q "$OUT/one" && git -C "$OUT/one" -c user.name=test \
+	    -c user.email=test@wesher.invalid commit -q --allow-empty -m empty &&
+	    ! "$MAKE" -s -C "$OUT/one/wesher-$version" dist >"$OUT/said" 2>&1 &&
+	    grep -q 'commit' "$OUT/said"
 }
-check "no commit, no tarball: it says so" no_git
+check "no commit, no tarball, also inside a different repository" no_git
 # The page about upgrades names releases, and the OCI image layout has a version of its own.
 elsewhere() {
 	git grep -nwF "$version" -- . ':!regress' ':!man/upgrade.md' |

@@ -17,7 +17,7 @@ for f in share/man/man8/wesher.8 share/man/man8/wesher-priv.8 \
     lib/systemd/system/wesher.service \
     lib/systemd/system/wesher@.service lib/sysusers.d/wesher.conf \
     lib/tmpfiles.d/wesher.conf share/wesher/wesher.json share/wesher/alerts.yml \
-    share/wesher/ansible/wesher.yml \
+    share/wesher/ansible/wesher.yml share/doc/wesher/LICENSE \
     share/bash-completion/completions/wesher \
     share/zsh/site-functions/_wesher \
     share/fish/vendor_completions.d/wesher.fish; do
@@ -75,6 +75,11 @@ removes_all() {
 }
 check "make uninstall removes all that was installed" removes_all
 check "it can be repeated" staged uninstall
+names_contact() { # CONTACT
+	staged install CONTACT="$1" &&
+	    grep -F "to $1." "$OUT/staged/usr/share/doc/wesher/security.md"
+}
+check "the contact may have any punctuation" names_contact "R&D | it's <a@wesher.invalid>"
 spares() { # FILE
 	install -D /dev/null "$OUT/staged/$1" && staged uninstall && test -e "$OUT/staged/$1"
 }
@@ -91,6 +96,19 @@ fortify_level_is() { # LEVEL COMPILER-OPTIONS
 check "_FORTIFY_SOURCE is 2 by default" fortify_level_is 2 ""
 check "a compiler that predefines it keeps its level" fortify_level_is 1 -D_FORTIFY_SOURCE=1
 
+tests_without_lto() {
+	"$MAKE" -n O="$OUT/lto" CFLAGS="-O2 -flto=auto" test >"$OUT/commands" &&
+	    grep -q -e --wrap "$OUT/commands" && not grep -e -flto "$OUT/commands"
+}
+check "make test builds without link-time optimization" tests_without_lto
+
+# As a program for a different machine, it cannot be run.
+foreign_without_sandbox() {
+	mkdir "$OUT/foreign" && echo SANDBOX=no >"$OUT/foreign/wesher" &&
+	    ! "$MAKE" -s -o all install O="$OUT/foreign" DESTDIR="$OUT/no" 2>"$OUT/said" &&
+	    grep 'was built with' "$OUT/said"
+}
+check "a cross build without the sandbox is not installed" foreign_without_sandbox
 check "SANDBOX=no is refused" not "$MAKE" -s install SANDBOX=no \
     O="$OUT/unbuilt" DESTDIR="$OUT/no"
 check "before anything is compiled" not test -e "$OUT/unbuilt"
