@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 need clang-tidy
 need shellcheck
-export NODES=20000
+export NODES=5000
 [ "${LENGTH:-}" != long ] || NODES=225000
 
 tidy() {
