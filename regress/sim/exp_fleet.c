@@ -332,8 +332,9 @@ measure_churn(const struct sim_options *o, unsigned minutes)
 		mb[0], mb[1], mb[2], mb[3],
 		strlen(host_state(f.c, f.n - 1)) / 1000),
 	    "<= 20 MB an hour; the server that is down stays listed",
-	    mb[3] <= 20 && strstr(host_state(f.c, f.n - 1),
-			       cluster_node(f.c, server)->name) != NULL);
+	    mb[0] <= 20 && mb[3] <= 20 &&
+		strstr(host_state(f.c, f.n - 1),
+		    cluster_node(f.c, server)->name) != NULL);
 	cluster_free(f.c);
 }
 

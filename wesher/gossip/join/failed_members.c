@@ -240,18 +240,22 @@ failed_at(const struct failed_members *f, size_t i, int64_t *since)
 	return &f->e[i]->node;
 }
 
-void
+size_t
 failed_save(const struct failed_members *f, int64_t now, int64_t wall,
     struct state_node *out)
 {
-	unsigned i;
+	const struct entry *e;
+	size_t i, n = 0;
 
-	for (i = f->n; i-- > 0; out++) {
-		*out = f->e[i]->node;
-		out->failed = wall - (now - f->e[i]->failed) / US_PER_S;
-		if (out->failed < 1)
-			out->failed = 1;
+	for (i = f->n; i-- > 0;) {
+		e = f->e[i];
+		if (e->node.ticket_used != 0 &&
+		    time_to_keep(f, &e->node) <= TICKET_HOST_KEPT_MIN)
+			continue;
+		out[n] = e->node;
+		out[n++].failed = MAX(wall - (now - e->failed) / US_PER_S, 1);
 	}
+	return n;
 }
 
 void

@@ -278,9 +278,12 @@ failed_at(const struct failed_members *f, size_t i, int64_t *since);
 /* Returns NULL if the member is not in the list. */
 const struct state_node *
 failed_find(const struct failed_members *f, const char *name);
-/* Copy all members to out, the newest first. The list still owns the names
- * and the metadata. */
-void failed_save(const struct failed_members *f, int64_t now, int64_t wall,
+/*
+ * Copy the members to out, the newest first, and return their number. Short-lived hosts of a
+ * ticket are left out, since they would make up most of the state. The list still owns the names
+ * and the metadata.
+ */
+size_t failed_save(const struct failed_members *f, int64_t now, int64_t wall,
     struct state_node *out);
 
 #endif

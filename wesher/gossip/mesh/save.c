@@ -90,7 +90,7 @@ static int
 write_state(struct mesh *m)
 {
 	struct state_node *nodes, *kept;
-	size_t n, nkept;
+	size_t n, nfailed, nkept;
 	bool saves_online;
 	int rc;
 
@@ -120,12 +120,12 @@ write_state(struct mesh *m)
 	} else if (m->state.nnodes > 0)
 		memcpy(nodes, m->state.nodes,
 		    (n = m->state.nnodes) * sizeof(*nodes));
-	failed_save(
+	nfailed = failed_save(
 	    m->join.failed, m->self.now, self_wall(&m->self), nodes + n);
 	kept = m->state.nodes;
 	nkept = m->state.nnodes;
 	m->state.nodes = nodes;
-	m->state.nnodes = n + failed_count(m->join.failed);
+	m->state.nnodes = n + nfailed;
 	rc = m->self.ops.save(&m->state);
 	m->state.nodes = kept;
 	m->state.nnodes = nkept;

@@ -255,11 +255,10 @@ handle_del_result(struct peers *ps, struct peer *p, int error)
 }
 
 static void
-init_new_tunnel(struct peers *ps, struct peer *p)
+warn_of_hosts_entry(struct peers *ps, struct peer *p)
 {
 	const char *why = peer_hosts_entry_error(&ps->cfg, p);
 
-	ps->cfg.ops->addr(ps->cfg.arg, p->name, &p->have.addr, PEERS_ADDR_USED);
 	if (why == NULL || p->hosts_entry_warned)
 		return;
 	p->hosts_entry_warned = true;
@@ -289,8 +288,11 @@ handle_set_result(struct peers *ps, struct peer *p, const struct tunnel *sent)
 	p->req.backoff = RETRY_DELAY_MIN;
 	if (p->wanted && tunnel_eq(&p->have, &p->want))
 		p->why = PEER_OK;
-	if (fresh)
-		init_new_tunnel(ps, p);
+	if (!same_addr) {
+		ps->cfg.ops->addr(
+		    ps->cfg.arg, p->name, &p->have.addr, PEERS_ADDR_USED);
+		warn_of_hosts_entry(ps, p);
+	}
 	tunnel_applied(
 	    ps, p, fresh, ipport_cmp(&old.endpoint, &p->have.endpoint) != 0);
 }
