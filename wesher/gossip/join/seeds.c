@@ -609,11 +609,12 @@ seeds_hurry(struct seeds *s, int64_t now)
 		newer -= t->kind == TARGET_FAILED;
 		if (t->state != TARGET_WAITING)
 			continue;
-		if (t->kind == TARGET_FAILED) {
-			t->urgent = true;
-			t->next = now + newer * US_PER_S / MEMBER_JOINS_MAX;
-		} else
+		if (t->kind != TARGET_FAILED)
 			t->next = now;
+		else if (!t->urgent)
+			t->next = now + newer * US_PER_S / MEMBER_JOINS_MAX;
+		if (t->kind == TARGET_FAILED)
+			t->urgent = true;
 		if (!t->is_lost)
 			t->failing_since = now;
 	}

@@ -280,9 +280,9 @@ admission_each_host(const struct trust *trust,
 {
 	const struct member_table *t = trust_members(trust);
 	const struct failed_members *f = trust->join->failed;
-	const size_t nfailed = f == NULL ? 0 : failed_count(f);
-	struct state_node *failed = calloc(nfailed + 1, sizeof(*failed));
+	const struct state_node *failed;
 	struct known_host h;
+	int64_t since;
 	size_t i;
 
 	for (i = 0; i < t->n; i++) {
@@ -298,11 +298,9 @@ admission_each_host(const struct trust *trust,
 	}
 	for (i = 0; i < trust->state->nnodes; i++)
 		visit_absent_host(trust, &trust->state->nodes[i], visit, arg);
-	if (failed != NULL && nfailed > 0)
-		failed_save(
-		    f, trust->self->now, self_wall(trust->self), failed);
-	for (i = 0; failed != NULL && i < nfailed; i++)
-		if (state_find_node(trust->state, failed[i].name) == NULL)
-			visit_absent_host(trust, &failed[i], visit, arg);
-	free(failed);
+	for (i = f == NULL ? 0 : failed_count(f); i-- > 0;) {
+		failed = failed_at(f, i, &since);
+		if (state_find_node(trust->state, failed->name) == NULL)
+			visit_absent_host(trust, failed, visit, arg);
+	}
 }

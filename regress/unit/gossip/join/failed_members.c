@@ -656,6 +656,22 @@ test_hurry(void **state)
 	assert_true(run(w.now + 5 * US_PER_S) >= 20);
 }
 
+/* A host that keeps losing paths hurries every second. */
+static void
+test_repeated_hurry_postpones_nobody(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	half(1, 72 * HOUR);
+	fail_now(0, 40);
+	for (i = 0; i < 8; i++) {
+		seeds_hurry(w.node[0].seeds, w.now);
+		run(w.now + US_PER_S);
+	}
+	assert_true(w.by_target[0] > 0);
+}
+
 int
 main(void)
 {
@@ -681,6 +697,7 @@ main(void)
 	    T(test_further_addresses),
 	    T(test_a_call_does_not_wait_for_other_addresses),
 	    T(test_hurry),
+	    T(test_repeated_hurry_postpones_nobody),
 	    T(test_unverified_are_only_listed),
 	};
 

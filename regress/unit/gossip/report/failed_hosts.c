@@ -146,6 +146,17 @@ a_short_lived_ticket_host_leaves_only_its_address(void **state)
 }
 
 static void
+a_short_lived_ticket_host_is_listed_but_not_saved(void **state)
+{
+	(void)state;
+	web_fails_after(30);
+	run_for(c, 240 * SEC);
+	assert_listed(true);
+	restart_admin();
+	assert_listed(false);
+}
+
+static void
 keep_admits_a_failed_host(void **state)
 {
 	(void)state;
@@ -193,6 +204,7 @@ main(void)
 	    TEST(a_failed_host_is_listed_until_forget),
 	    TEST(an_unverified_host_is_listed_until_its_time_is_up),
 	    TEST(a_short_lived_ticket_host_leaves_only_its_address),
+	    TEST(a_short_lived_ticket_host_is_listed_but_not_saved),
 	    TEST(keep_admits_a_failed_host),
 	    TEST(an_ended_ticket_takes_its_failed_hosts_along),
 	    TEST(metrics_show_admission_and_tickets),
