@@ -229,10 +229,11 @@ void join_report_problems(const struct join *join, struct problems *list);
 /* seeds.c */
 
 /*
- * Where to join the mesh, and when to try again. A host of --join or a member of the last run is tried with a growing interval
- * until it has answered once, and a failed member until it is back. A host of --join is tried again when no member is
- * at its addresses. The caller passes the time, and resolves and joins on
- * request.
+ * Where to join the mesh, and when to try again. A host of --join or a member of
+ * the last run is tried with a growing interval until it has answered once, and
+ * a failed member until it is back. A host of --join is tried again when no
+ * member is at its addresses. The caller passes the time, and resolves and joins
+ * on request.
  */
 
 /*

@@ -67,7 +67,7 @@ struct target {
 	bool disabled; /* the target is this host, or was forgotten */
 	/* Port forwarding: no member announces the address that answered. */
 	bool forwarded;
-	bool urgent; /* see seeds_try_now() */
+	bool urgent; /* see seeds_try_now(); a failed member needs no turn */
 	bool warned; /* the warning that joins fail was logged */
 	int error; /* of the last try, or 0 */
 	char why[128]; /* why the last try failed */
@@ -500,7 +500,7 @@ run_target(struct seeds *s, struct target *t, int64_t now)
 	}
 }
 
-/* `newer` counts the failed members that come after t. */
+/* `newer` counts the addresses of failed members that come after t. */
 static bool
 waits_for_turn(const struct target *t, unsigned newer)
 {
