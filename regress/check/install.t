@@ -45,6 +45,17 @@ check "nothing in it is left open" not grep -q "@[A-Z]*@" "$unit"
 check "no file names another prefix" not grep -rI --exclude-dir=doc \
     /usr/local "$root"
 
+moves_state() {
+	set -- DESTDIR="$OUT/state" STATEDIR=/etc/state SYSCONFDIR=/opt/etc
+	"$MAKE" -n -W wesher/command/main.c all "$@" | grep -q 'PRIV_DIR=."/etc/state-priv"' &&
+	    "$MAKE" -s install "$@" && cd "$OUT/state/usr/local" &&
+	    grep -q '^RequiresMountsFor=/etc/state /etc/state-priv$' lib/systemd/system/wesher.service &&
+	    ! grep -r /var/lib lib share/wesher/apparmor | grep -v '\*\.json'
+}
+check "STATEDIR reaches the programs, the units and the profiles" eval '(moves_state)'
+check "no source names the state's directory" \
+    not eval "grep -rh '\"/var/lib/wesher' wesher priv common | grep -v GO_STATE_DIR"
+
 # A stand-in for wesher-priv tells from where it was started.
 finds() { # WESHER PRIV
 	rm "$2" && printf '#!/bin/sh\necho "$0"\n' >"$2" && chmod 755 "$2"

@@ -109,10 +109,10 @@ start_state_prepare(const struct conf *conf)
 	go_state_refused = fstat(PRIV_FD_GO_STATE, &st) == 0 &&
 			   S_ISFIFO(st.st_mode);
 	/* dirs_go_state() opens the first of the two that exists. */
-	snprintf(go_state_path, sizeof(go_state_path), STATE_DIR "/%s.json",
+	snprintf(go_state_path, sizeof(go_state_path), GO_STATE_DIR "/%s.json",
 	    conf->interface);
 	if (lstat(go_state_path, &st) == -1)
-		strlcpy(go_state_path, STATE_DIR "/state.json",
+		strlcpy(go_state_path, GO_STATE_DIR "/state.json",
 		    sizeof(go_state_path));
 	if (conf->nkeys == 0 && conf->njoin > 0) {
 		read_own_name_and_addrs();
@@ -127,16 +127,16 @@ start_state_prepare(const struct conf *conf)
  */
 static int
 load_saved_state(const struct conf *conf, int root, struct state *st,
-    char path[160], char *why, size_t whylen)
+    char path[PATH_MAX], char *why, size_t whylen)
 {
 	int err = state_load(root, STATE_FILE, st, why, whylen);
 
-	snprintf(path, 160, STATE_DIR "/%s/" STATE_FILE, conf->interface);
+	snprintf(path, PATH_MAX, STATE_DIR "/%s/" STATE_FILE, conf->interface);
 	if ((err == STATE_BAD || err == STATE_IO) &&
 	    (conf->nkeys > 0 || conf->invitation.is_set))
 		state_rename_bad_file(root, STATE_FILE, why, whylen);
 	if (err == STATE_NONE) {
-		strlcpy(path, go_state_path, 160);
+		strlcpy(path, go_state_path, PATH_MAX);
 		err = state_load_fd(PRIV_FD_GO_STATE, st, why, whylen);
 		if (go_state_refused)
 			strlcpy(why, "not a regular file that belongs to root",
@@ -269,7 +269,7 @@ void
 start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
     struct state *st)
 {
-	char path[160], why[STATE_WHY_SIZE + 96] = "";
+	char path[PATH_MAX], why[STATE_WHY_SIZE + 96] = "";
 	int err = STATE_NONE;
 	bool waits_for_key;
 

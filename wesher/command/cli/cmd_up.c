@@ -3,6 +3,9 @@
  * joined. It can be repeated: with the same options it changes nothing. It founds a mesh
  * only with --new-mesh, since a host in a mesh of its own looks healthy.
  */
+#include <sys/vfs.h>
+
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -227,6 +230,24 @@ finish_new_mesh(struct change *ch)
 	return CHANGE_DONE;
 }
 
+static void
+prepare_for_lost_state(const struct conf *c, bool has_admission)
+{
+	static const char text[] = "# This host is in a mesh: see wesher(8).\n";
+	const struct config_file f = {
+	    .path = config_path(c->interface, MEMBER_SUFFIX),
+	    .bytes = has_admission ? text : NULL,
+	    .len = sizeof(text) - 1};
+	struct statfs fs;
+
+	if (config_why_read_only(&f) == NULL)
+		(void)config_write(&f, "");
+	if (statfs(STATE_DIR, &fs) == 0 &&
+	    (fs.f_type == TMPFS_MAGIC || (uint32_t)fs.f_type == RAMFS_MAGIC))
+		log_warnx(STATE_DIR " is in memory, so a reboot takes this "
+				    "host out of the mesh: see install.md");
+}
+
 static int
 bring_up(struct change *ch, const struct options *o)
 {
@@ -236,6 +257,8 @@ bring_up(struct change *ch, const struct options *o)
 			   !ch->daemon.unit.is_enabled;
 	if ((result = change_apply(ch)) != CHANGE_DONE)
 		return (int)result;
+	prepare_for_lost_state(
+	    &ch->conf, o->new_mesh || ch->conf.admission != ADMISSION_OFF);
 	change_unlock(ch);
 	if (ch->owner == OWNER_COMMAND && ch->needs_start)
 		log_warnx("there is no systemd unit for this program; to start "

@@ -141,7 +141,7 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	if (l->on_locked != NULL)
 		l->on_locked(c);
 	child.fds[PRIV_FD_CONF] = l->conf_fd;
-	child.fds[PRIV_FD_GO_STATE] = dirs_go_state(STATE_DIR, c->interface);
+	child.fds[PRIV_FD_GO_STATE] = dirs_go_state(GO_STATE_DIR, c->interface);
 	child.fds[PRIV_FD_UDP] = listen_cluster(c, SOCK_DGRAM);
 	child.fds[PRIV_FD_TCP] = listen_cluster(c, SOCK_STREAM);
 	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);

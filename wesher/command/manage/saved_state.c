@@ -65,6 +65,8 @@ unsigned
 saved_state_inspect(const struct conf *c, const void *secrets, size_t len)
 {
 	const char *dir = pool_printf(STATE_DIR "/%s", c->interface);
+	const char *go_file = pool_printf(
+	    GO_STATE_DIR "/%s.json", c->interface);
 	struct question q = {.user = pool_printf("%s", c->user),
 	    .path = pool_printf("%s/" STATE_FILE, dir),
 	    .routes = c->ranges,
@@ -78,8 +80,8 @@ saved_state_inspect(const struct conf *c, const void *secrets, size_t len)
 	if (access(dir, F_OK) == 0)
 		bits = process_call(read_state, &q);
 	sodium_memzero(&q, sizeof(q));
-	if (bits == 0 && (access(pool_printf("%s.json", dir), F_OK) == 0 ||
-			     access(STATE_DIR "/state.json", F_OK) == 0))
+	if (bits == 0 && (access(go_file, F_OK) == 0 ||
+			     access(GO_STATE_DIR "/state.json", F_OK) == 0))
 		return SAVED_EXISTS;
 	return bits == -1 ? SAVED_EXISTS : (unsigned)bits;
 }

@@ -28,6 +28,24 @@ check_user_and_name(struct conf *c, struct runas *as)
 	return c->invitation.is_set ? this_host_check_invited_name(c) : 0;
 }
 
+/* Without its state, a member would found a new mesh that looks healthy. */
+static int
+check_state_is_kept(const struct conf *c, const struct options *o)
+{
+	const char *file = config_path(c->interface, MEMBER_SUFFIX);
+
+	if (c->init || c->nkeys > 0 || c->invitation.is_set ||
+	    access(file, F_OK) == -1)
+		return 0;
+	if (saved_state_inspect(c, o, sizeof(*o)) & SAVED_EXISTS)
+		return 0;
+	log_errorx("this host was in a mesh, but its state in " STATE_DIR
+		   " is lost: keep that on a disk, and restore it or give "
+		   "`wesher up` a new invitation; for a new mesh, remove %s",
+	    file);
+	return -1;
+}
+
 /* Log an error about an option, with its line if it comes from the file. */
 static int
 refuse(const struct options *o, const char *message)
@@ -64,7 +82,7 @@ start_check(struct conf *c, const struct options *o, bool allows_empty_rules)
 		return refuse(o, ADMISSION_NEEDS_KEY);
 	if (c->admission == ADMISSION_OFF && c->required_rules != 0)
 		return refuse(o, RULES_NEED_KEY);
-	return 0;
+	return check_state_is_kept(c, o);
 }
 
 static void
@@ -147,7 +165,8 @@ start_daemon(struct conf *c, const struct options *o)
 	struct exec_params params = {
 	    .priv = o->priv, .access = &access, .on_locked = on_locked};
 
-	if (check_user_and_name(c, &as) == -1)
+	if (check_user_and_name(c, &as) == -1 ||
+	    check_state_is_kept(c, o) == -1)
 		return;
 	start_undo_begin(c->interface);
 	saved_admins_update(c, o);

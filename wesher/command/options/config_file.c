@@ -21,6 +21,12 @@ config_use_dir(const char *dir)
 	config_dir = dir;
 }
 
+const char *
+config_path(const char *interface, const char *suffix)
+{
+	return pool_printf("%s/%s%s", config_dir, interface, suffix);
+}
+
 /* An ordinary user may check a draft of their own with wesher -n. */
 static bool
 is_protected(const struct stat *st)
@@ -67,9 +73,7 @@ config_read(struct config_file *f, const char *interface, const char *chosen)
 	int fd;
 
 	*f = (struct config_file){.is_chosen = chosen != NULL,
-	    .path = chosen != NULL
-			? chosen
-			: pool_printf("%s/%s.conf", config_dir, interface)};
+	    .path = chosen != NULL ? chosen : config_path(interface, ".conf")};
 	/* A link that leads nowhere is not a missing file, but an error. */
 	if (chosen == NULL && lstat(f->path, &st) == -1 &&
 	    (errno == ENOENT || errno == ENOTDIR))

@@ -360,6 +360,10 @@ config_edit(struct config_file *f, enum opt_id id, const char *value);
 /* Set the directory of the files. Until then there are none, so that tests do not depend
  * on the machine's. */
 void config_use_dir(const char *dir);
+/* The file with this suffix says that `wesher up` has put the host into a mesh with
+ * admission. It is beside the settings, since some systems keep /etc but lose the state. */
+#define MEMBER_SUFFIX ".member"
+const char *config_path(const char *interface, const char *suffix);
 /* Read the bytes of the chosen file, or if that is NULL of the interface's, which may be
  * missing. */
 const char *

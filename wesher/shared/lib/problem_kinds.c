@@ -49,7 +49,7 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",
 	.is_permanent = true},
     [PROBLEM_STATE_NOT_SAVED] = {.name = "state_not_saved", .remedy =
-	"Check that the disk of /var/lib/wesher is writable and has free space."},
+	"Check that the disk of " STATE_DIR " is writable and has free space."},
     [PROBLEM_FORWARDING_OFF] = {.name = "forwarding_off", .remedy =
 	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1, and "
 	"the forwarding of each interface. "
