@@ -92,6 +92,8 @@ void host_reboot(struct cluster *c, unsigned i);
 void host_rekey(struct cluster *c, unsigned i);
 /* A host that does not run is installed anew: it loses its interface, keys and files. */
 void host_reinstall(struct cluster *c, unsigned i);
+/* A host that does not run gets the keys, the state and the invitation of a different one. */
+void host_copy_disk(struct cluster *c, unsigned from, unsigned to);
 void host_rename(struct cluster *c, unsigned i, const char *name);
 /* The host has another address in the network from now on. */
 void host_move(struct cluster *c, unsigned i);

@@ -119,6 +119,24 @@ host_reinstall(struct cluster *c, unsigned i)
 }
 
 void
+host_copy_disk(struct cluster *c, unsigned from, unsigned to)
+{
+	const struct host *original = host_of(c, from);
+	struct host *copy = host_of(c, to);
+
+	host_reinstall(c, to);
+	copy->text = copy_of(original->text, original->textlen);
+	copy->textlen = original->textlen;
+	memcpy(copy->pubkey, original->pubkey, WG_KEY_LEN);
+	copy->conf.invitation = original->conf.invitation;
+	copy->conf.invitation.is_new = false;
+	copy->conf.admins = original->conf.admins;
+	copy->conf.v1_ended = original->conf.v1_ended;
+	copy->conf.nkeys = 0;
+	memcpy(copy->conf.mesh, original->conf.mesh, MESH_ID_LEN);
+}
+
+void
 host_rename(struct cluster *c, unsigned i, const char *name)
 {
 	struct node *n = cluster_node(c, i);

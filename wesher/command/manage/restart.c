@@ -346,7 +346,6 @@ restart_to_leave(const struct conf *c)
 {
 	struct change ch = {.conf = *c};
 	struct instance *d = &ch.daemon;
-	char name[NAME_MAX_LEN + 1];
 	struct sources s;
 	unsigned health;
 
@@ -359,9 +358,7 @@ restart_to_leave(const struct conf *c)
 	(void)instance_next_sources(d, OWNER_COMMAND, &s);
 	s.file = d->record.sources.file;
 	s.flags.value[O_LOG_LEVEL] = "error";
-	/* The flag would also let a copy of a disk leave in its original's name. */
-	if (!value_eq(d->record.fixed.value[O_HOSTNAME], c->hostname) &&
-	    !saved_names_get_signed(c->interface, name))
+	if (!value_eq(d->record.fixed.value[O_HOSTNAME], c->hostname))
 		s.flags.value[O_HOSTNAME] = d->record.fixed.value[O_HOSTNAME];
 	(void)replace_daemon(&ch, OWNER_OTHER, OWNER_COMMAND, &s);
 	health = health_await(&ch, HEALTH_JOINED | HEALTH_PINGS, LEAVE_WAIT);

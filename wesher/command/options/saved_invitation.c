@@ -140,7 +140,6 @@ choose_name(
 		return;
 	strlcpy(c->hostname, name, sizeof(c->hostname));
 	c->has_own_name = true;
-	c->has_saved_name = !is_invited;
 }
 
 bool
@@ -197,6 +196,21 @@ read_invitation(const char *file, struct conf *inv)
 	return error;
 }
 
+/* The expulsion of that name would hit this host too. */
+static bool
+has_key_of_other_name(const struct conf *c, const struct invited_file *s)
+{
+	char last[NAME_MAX_LEN + 1];
+
+	if (s->name[0] != '\0')
+		return strcmp(s->name, c->hostname) != 0;
+	if (saved_names_get_signed(c->interface, last))
+		return strcmp(last, c->hostname) != 0;
+	/* A disk image may contain the key of a first start, made when the package was
+	 * installed. */
+	return c->invitation.ticket.sig.kind == RECORD_TICKET;
+}
+
 /* Returns NULL, or the reason why this host cannot start with the invitation. */
 static const char *
 apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
@@ -226,12 +240,7 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 		    "remove it, unless one key has replaced the other");
 	}
 	choose_name(c, o, s);
-	/* A disk image may contain the key of a first start, made when the package was
-	 * installed. */
-	o->is_clone = s->name[0] != '\0'
-			  ? strcmp(s->name, c->hostname) != 0
-			  : inv->invitation.ticket.sig.kind == RECORD_TICKET &&
-				!saved_admins_exist(c->interface);
+	o->is_clone = has_key_of_other_name(c, s);
 	if (c->invitation.is_new && inv->nkeys == 0 && o->given[O_ADMISSION] &&
 	    c->admission == ADMISSION_OFF)
 		return "it cannot be used with --admission off";

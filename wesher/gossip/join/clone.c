@@ -1,80 +1,151 @@
 /*
- * Is this host a clone of a running member? With --admission require, members believe a
- * newly signed address at once, so a clone would take its original's tunnels. A host that
- * boots at a new address therefore pings its own name at the saved address, and joins
- * nobody while that ping is answered: wesher-protocol(7), ADDRESS CHANGES.
- * An original behind NAT cannot be pinged. Its clone is recognized by the new name of the
- * machine, and waits for --hostname.
+ * Does a copy of this host's disk run elsewhere? See wesher-protocol(7), Copies of a host.
+ * With --admission require, members believe a newly signed address at once, so a copy would
+ * take its original's tunnels. A host that boots at a new address, or behind NAT, therefore
+ * pings its own name where it was before. Nothing but an answer makes it wait.
+ *
+ * If the original was off, both join. Each then hears the announcements of the other, and
+ * reports it. The one that is left signs a later announcement, so that the members turn to it.
  */
-#include <string.h>
-
 #include "common/sys/sys.h"
 #include "wesher/gossip/join/join_int.h"
 
 /* A host that has only moved loses this time. A later answer is still reported. */
-#define FIRST_ANSWER_TIMEOUT (200 * US_PER_MS)
+#define FIRST_ANSWER_TIMEOUT US_PER_S
 #define PING_INTERVAL	     (5 * US_PER_S)
 /* The original keeps its name during a reboot. */
 #define SILENCE_TIMEOUT (60 * US_PER_S)
+/* So many saved members are asked to ping an original behind NAT. */
+#define PING_HELPERS_MAX 4
+
+/* A host behind NAT announces its overlay address. */
+static bool
+is_copy_behind_nat(const struct join *join)
+{
+	return ipaddr_eq(&join->clone.copy.ip, &join->addrs->overlay.addr);
+}
 
 static void
-ping_original(struct join *join, int64_t now, int64_t wait)
+ping_copy(struct join *join, int64_t now, int64_t wait)
 {
-	const struct ipport at = {
-	    join->state->announced, join->conf->cluster_port};
+	const struct state *s = join->state;
+	const struct ipport *at = &join->clone.copy;
+	struct ipport via;
+	size_t i, n = 0;
 
-	swim_ping_own_name(join->self->swim, now, &at);
-	join->clone_check_at = now + wait;
+	join->clone.check_at = now + wait;
+	if (!is_copy_behind_nat(join)) {
+		swim_ping_own_name(join->self->swim, now, at, NULL);
+		return;
+	}
+	for (i = 0; i < s->nnodes && n < PING_HELPERS_MAX; i++) {
+		via = reconnect_addr(join, &s->nodes[i]);
+		if (reconnect_is_behind_nat_at(join, &via))
+			continue;
+		swim_ping_own_name(join->self->swim, now, at, &via);
+		n++;
+	}
 }
 
-static bool
-is_other_machine(const struct join *join)
-{
-	char name[NAME_MAX_LEN + 1];
-
-	return self_machine_name(join->self, name) &&
-	       strcmp(name, join->self->name) != 0 &&
-	       strcmp(name, join->state->machine) != 0;
-}
-
-/* A copied disk brings no tunnels along. */
 void
 clone_check_start(struct join *join, int64_t now)
 {
 	const struct underlay *underlay = &join->addrs->underlay;
+	const struct conf_invitation *invitation = &join->conf->invitation;
 	const struct ipaddr *saved = &join->state->announced;
+	struct clone_check *c = &join->clone;
 
-	if (join->conf->admission != ADMISSION_REQUIRE ||
-	    join->self->adopted.tunnels > 0)
+	/* A copied disk brings no tunnels along. A new invitation may replace a running host. */
+	if (join->conf->admission != ADMISSION_REQUIRE || saved->len == 0 ||
+	    join->self->adopted.tunnels > 0 ||
+	    (invitation->is_new && invitation->by[0] != '\0'))
 		return;
+	c->copy = (struct ipport){*saved, join->conf->cluster_port};
 	if (join->state->reach == SAVED_REACH_BEHIND_NAT)
-		join->awaits_hostname = join->conf->has_saved_name &&
-					is_other_machine(join);
-	else if (saved->len != 0 && !ipaddr_eq(saved, &underlay->announced) &&
-		 !local_addr_is_own(&underlay->net, saved) &&
-		 self_reaches(join->self, saved))
-		ping_original(join, now, FIRST_ANSWER_TIMEOUT);
+		c->copy.ip = join->addrs->overlay.addr;
+	else if (ipaddr_eq(saved, &underlay->announced) ||
+		 local_addr_is_own(&underlay->net, saved) ||
+		 !self_reaches(join->self, saved))
+		return;
+	c->is_waiting = true;
+	ping_copy(join, now, FIRST_ANSWER_TIMEOUT);
+}
+
+void
+clone_recv_announcement(
+    struct join *join, const struct ipport *at, uint32_t serial)
+{
+	struct clone_check *c = &join->clone;
+	const int64_t now = join->self->now;
+
+	if (join->conf->admission != ADMISSION_REQUIRE)
+		return;
+	if (serial >= join->state->serial && serial > c->serial)
+		c->serial = serial;
+	if (c->check_at != NEVER)
+		return;
+	c->copy = *at;
+	/* Behind NAT both have one address, so this host might answer its own ping. */
+	if (!is_copy_behind_nat(join) && self_reaches(join->self, &at->ip))
+		ping_copy(join, now, PING_INTERVAL);
+	else if (c->serial != 0)
+		c->check_at = now + PING_INTERVAL;
+}
+
+static bool
+has_answered_within(const struct join *join, int64_t time)
+{
+	const struct name_conflict *c = name_conflict_find(join, NULL);
+
+	return c != NULL && join->self->now - c->last_at < time &&
+	       ipaddr_eq(&c->at.ip, &join->clone.copy.ip);
+}
+
+/* An earlier run may have signed ahead of the clock, but only a copy does so again. */
+static void
+sign_after_copy(struct join *join, int64_t now)
+{
+	struct clone_check *c = &join->clone;
+
+	if (now < c->signed_until)
+		c->contested_until = now + SILENCE_TIMEOUT;
+	c->signed_until = now + 2 * SILENCE_TIMEOUT;
+	self_announce_after(join->self, c->serial);
+	c->serial = 0;
 }
 
 void
 clone_check_tick(struct join *join, int64_t now)
 {
-	const struct name_conflict *c;
+	struct clone_check *c = &join->clone;
 
-	if (now < join->clone_check_at)
+	if (now < c->check_at)
 		return;
-	c = name_conflict_find(join, NULL);
-	if (c != NULL && now - c->last_at < SILENCE_TIMEOUT &&
-	    ipaddr_eq(&c->at.ip, &join->state->announced)) {
-		ping_original(join, now, PING_INTERVAL);
+	if (c->serial != 0 && !has_answered_within(join, 2 * PING_INTERVAL))
+		sign_after_copy(join, now);
+	if (has_answered_within(join, SILENCE_TIMEOUT)) {
+		ping_copy(join, now, PING_INTERVAL);
 		return;
 	}
-	join->clone_check_at = NEVER;
+	c->check_at = NEVER;
+	c->is_waiting = false;
 	self_save(join->self, SAVE_SOON);
 }
 
 bool
-clone_is_suspected(const struct join *join)
+clone_report_problem(const struct join *join, struct problems *list)
 {
-	return join->clone_check_at != NEVER || join->awaits_hostname;
+	const struct clone_check *c = &join->clone;
+	char at[IPADDR_STRLEN];
+
+	if (!has_answered_within(join, SILENCE_TIMEOUT) &&
+	    join->self->now >= c->contested_until)
+		return false;
+	problem_report(list, PROBLEM_NAME_CONFLICT, join->self->name,
+	    "a copy or a replacement of this host runs at %s, so %s",
+	    is_copy_behind_nat(join) ? "a site behind NAT"
+				     : ipaddr_str(&c->copy.ip, at),
+	    c->is_waiting ? "this machine waits until that one is gone"
+			  : "the two take each other's tunnels");
+	return true;
 }

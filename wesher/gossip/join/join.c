@@ -202,7 +202,7 @@ join_init(struct join *join, struct nat *nat)
 	    .addrs = nat->addrs,
 	    .nat = nat,
 	    .rejoin.at = NEVER,
-	    .clone_check_at = NEVER,
+	    .clone.check_at = NEVER,
 	    .ask_leaves_at = NEVER,
 	    .reconnect = {.fail_missing_at = NEVER,
 		.warn_alone_at = NEVER,
@@ -259,7 +259,7 @@ join_tick(struct join *join, int64_t now)
 	if (join->self->leaving || join->self->is_dormant)
 		return;
 	clone_check_tick(join, now);
-	if (clone_is_suspected(join))
+	if (join->clone.is_waiting)
 		return;
 	rejoin_tick(join, now);
 	reconnect_tick(join, now);
@@ -272,9 +272,10 @@ join_deadline(const struct join *join)
 {
 	if (join->self->leaving || join->self->is_dormant)
 		return NEVER;
-	if (clone_is_suspected(join))
-		return join->clone_check_at;
-	return earlier(earlier(join->rejoin.at, join->ask_leaves_at),
+	if (join->clone.is_waiting)
+		return join->clone.check_at;
+	return earlier(earlier(earlier(join->rejoin.at, join->ask_leaves_at),
+			   join->clone.check_at),
 	    earlier(seeds_deadline(join->seeds), reconnect_deadline(join)));
 }
 

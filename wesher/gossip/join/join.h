@@ -179,6 +179,17 @@ struct join_enrolment {
 	void *arg;
 };
 
+/* See clone.c. */
+struct clone_check {
+	struct ipport copy; /* where a copy of this host may run */
+	int64_t check_at; /* NEVER: no check is under way */
+	bool is_waiting; /* This run joins nobody while the copy answers. */
+	uint32_t serial; /* that beats this host's own; 0: none */
+	/* Until then, a further such announcement shows that a copy runs. */
+	int64_t signed_until;
+	int64_t contested_until; /* That copy is reported until then. */
+};
+
 struct join {
 	struct self *self;
 	const struct conf *conf;
@@ -192,8 +203,7 @@ struct join {
 	struct join_attempts attempts;
 	struct rejoin rejoin;
 	struct reconnect reconnect;
-	int64_t clone_check_at; /* see clone.c; NEVER: the check is over */
-	bool awaits_hostname; /* This run may be a clone, and joins nobody. */
+	struct clone_check clone;
 	int64_t
 	    ask_leaves_at; /* see missed_leaves.c; NEVER: no question is due */
 	struct name_conflicts name_conflicts;
@@ -261,8 +271,11 @@ void seeds_restart(struct seeds *s, int64_t now, bool alone);
 
 /* clone.c */
 
-/* May this host be a clone of a running member? It then joins nobody. */
-bool clone_is_suspected(const struct join *join);
+/* This host's keys have signed a different announcement, in a copy or in an earlier run. */
+void clone_recv_announcement(
+    struct join *join, const struct ipport *at, uint32_t serial);
+/* Returns whether a copy of this host runs. */
+bool clone_report_problem(const struct join *join, struct problems *list);
 
 /* failed_members.c */
 

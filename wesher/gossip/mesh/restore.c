@@ -83,7 +83,7 @@ restore_tunnels(struct mesh *m, int64_t now)
 static bool
 may_restore(const struct mesh *m)
 {
-	if (m->join.awaits_hostname)
+	if (m->join.clone.is_waiting)
 		return false;
 	/* Behind NAT the port changes first, or the answers would be lost. */
 	if (m->self.wgport != m->addrs.underlay.net.wgport &&

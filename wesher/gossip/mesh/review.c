@@ -65,8 +65,8 @@ report_admission(struct mesh *m, enum admission_status s)
 	    admit_own_ticket_is_current(&m->trust)) {
 		problem_report(&m->problems, PROBLEM_CLOCK_SKEW,
 		    m->trust.admit.refused_by,
-		    "it says that the ticket has expired, but by this host's "
-		    "clock the ticket is valid; one of the two clocks is "
+		    "it says that the ticket or invitation has expired, but by "
+		    "this host's clock it is valid; one of the two clocks is "
 		    "wrong");
 		return;
 	}
@@ -148,12 +148,6 @@ review_host_name(struct mesh *m)
 		record_set_name(&m->state.mesh.records, m->self.name) != NULL);
 	char name[NAME_MAX_LEN + 1];
 
-	if (m->join.awaits_hostname)
-		problem_report(&m->problems, PROBLEM_WRONG_NAME, m->self.name,
-		    "the machine has a new host name and may be a clone, so it "
-		    "waits; if the original is gone, run `wesher up --hostname "
-		    "%s`",
-		    m->self.name);
 	if (keeps_name || m->self.name[0] == '\0' ||
 	    !self_machine_name(&m->self, name) ||
 	    strcmp(name, m->self.name) == 0)
@@ -204,7 +198,8 @@ mesh_review_problems(struct mesh *m, int64_t now)
 	if (m->has_dns)
 		dns_view_report_problems(m);
 	review_host(m);
-	note_name_claim(m);
+	if (!clone_report_problem(&m->join, &m->problems))
+		note_name_claim(m);
 	review_host_name(m);
 	inspection_report_problems(m);
 	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);

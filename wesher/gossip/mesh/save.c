@@ -96,14 +96,13 @@ write_state(struct mesh *m)
 
 	unreachable_expire(
 	    &m->state.unreachable, self_wall(&m->self) - m->conf->forget_after);
+	(void)self_machine_name(&m->self, m->state.machine);
 	if (m->self.swim == NULL)
 		return m->self.ops.save(&m->state);
 	/* A clone needs its original's address at the next start too. */
-	if (!clone_is_suspected(&m->join))
+	if (!m->join.clone.is_waiting) {
 		kept_addr_save(&m->addrs);
-	if (!m->join.awaits_hostname) {
 		nat_detect_save(&m->nat);
-		(void)self_machine_name(&m->self, m->state.machine);
 	}
 	m->state.incarnation = swim_incarnation(m->self.swim);
 	nodes = list_online_members(m, &n);

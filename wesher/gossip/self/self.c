@@ -38,6 +38,16 @@ self_announce(struct self *self)
 }
 
 void
+self_announce_after(struct self *self, uint32_t serial)
+{
+	if (serial < self->state->serial)
+		return;
+	self->state->serial = serial;
+	self_announce(self);
+	self_save(self, SAVE_SOON);
+}
+
+void
 self_save(struct self *self, enum save_when when)
 {
 	self->hooks.save(self->hooks.arg, when);

@@ -167,6 +167,8 @@ void self_free(struct self *self);
 
 /* Announce this host's metadata to the members, after a change. */
 void self_announce(struct self *self);
+/* The same with a greater serial number than this one, unless the announcement has one. */
+void self_announce_after(struct self *self, uint32_t serial);
 /* Write the state file, after a change. */
 void self_save(struct self *self, enum save_when when);
 

@@ -21,13 +21,13 @@ may_be_duplicate(const struct swim *s, const struct scan *scan)
 }
 
 /* The request names no source, so the ack returns through this host's NAT. */
-static void
-send_indirect_ping(
-    struct swim *s, const struct ipport *via, const struct scan *scan)
+void
+duplicate_name_send_ping(struct swim *s, const struct ipport *via,
+    const struct ipport *at, uint32_t seqno)
 {
-	const struct msg_indirect r = {.seqno = s->duplicate_name.seqno,
-	    .target = scan->self_addr,
-	    .port = scan->self_at.port,
+	const struct msg_indirect r = {.seqno = seqno,
+	    .target = {at->ip.b, at->ip.len},
+	    .port = at->port,
 	    .node = swim_str(s->self->name)};
 	uint8_t msg[MESSAGE_MAX];
 	ssize_t n = msg_put_indirect(msg, sizeof(msg), &r);
@@ -64,7 +64,7 @@ duplicate_name_judge(
 		return OWNER_OTHER;
 	if (s->now >= t->until)
 		return OWNER_SELF;
-	send_indirect_ping(s, via, scan);
+	duplicate_name_send_ping(s, via, &scan->self_at, t->seqno);
 	return OWNER_UNKNOWN;
 }
 

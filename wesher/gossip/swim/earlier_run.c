@@ -44,19 +44,25 @@ probe_old_address(
 	stream_ping(s, &old_self, e->seqno);
 }
 
-/* A stream carries no gossip, so neither side learns an announcement from it. */
+/* Neither message carries gossip, so nobody learns this host's announcement from it.
+ * Pings for one address share their number, since several may be under way. */
 void
-swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at)
+swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at,
+    const struct ipport *via)
 {
 	struct member other = *s->self;
+	uint32_t seqno = s->earlier.seqno;
 
 	swim_set_now(s, now);
-	s->earlier = (struct earlier_run){.at = *at,
-	    .seqno = s->ops->random(s->arg),
-	    .until = NEVER,
-	    .nprobes = 1};
+	if (ipport_cmp(&s->earlier.at, at) != 0)
+		seqno = s->ops->random(s->arg);
+	s->earlier = (struct earlier_run){
+	    .at = *at, .seqno = seqno, .until = NEVER, .nprobes = 1};
 	other.at = *at;
-	stream_ping(s, &other, s->earlier.seqno);
+	if (via == NULL)
+		stream_ping(s, &other, seqno);
+	else
+		duplicate_name_send_ping(s, via, at, seqno);
 }
 
 static bool

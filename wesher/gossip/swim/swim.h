@@ -457,8 +457,9 @@ void swim_path_found(struct swim *s, const struct member *m);
 /* The tunnel to m is silent. Probe m at once if few other members would. */
 void swim_path_lost(struct swim *s, const struct member *m);
 /* Ask whether a different host has this host's name at that address. An answer causes
- * SWIM_EV_SELF_CONFLICT. */
-void swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at);
+ * SWIM_EV_SELF_CONFLICT. Unless `via` is NULL, the member there is asked to send the ping. */
+void swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at,
+    const struct ipport *via);
 /* Start a push/pull with a random member at the next tick. */
 void swim_exchange(struct swim *s, int64_t now);
 /* Start a push/pull with m immediately. */

@@ -449,6 +449,9 @@ struct duplicate_name {
  */
 enum entry_owner duplicate_name_judge(
     struct swim *s, const struct ipport *via, const struct scan *scan);
+/* Ask the member at `via` to ping this host's name at that address. */
+void duplicate_name_send_ping(struct swim *s, const struct ipport *via,
+    const struct ipport *at, uint32_t seqno);
 void duplicate_name_ack(struct swim *s, uint32_t seqno);
 /* A ping with this host's name has arrived. */
 void duplicate_name_pinged(struct swim *s);

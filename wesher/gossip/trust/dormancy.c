@@ -119,7 +119,7 @@ dormancy_tick(struct trust *trust, int64_t now)
 	struct ipport at;
 
 	/* A clone asks no member, so the answers of its original count. */
-	if (!trust->self->is_dormant && clone_is_suspected(trust->join) &&
+	if (!trust->self->is_dormant && trust->join->clone.is_waiting &&
 	    (claim = name_conflict_find(trust->join, NULL)) != NULL &&
 	    claim->last_at - trust->self->started >= NAME_WAIT_TIMEOUT)
 		give_up(trust);

@@ -152,11 +152,28 @@ enrolment_rejoin(struct trust *trust, int64_t now)
 		join_at(trust, now, &trust->enrolment.last_responder);
 }
 
+/* The answer may list this host's name at a different address. swim/ merges no such answer,
+ * but a host from a backup must learn which announcement it has to beat. */
+static void
+recv_own_entry(struct trust *trust, const struct swim_join_result *res)
+{
+	const char *name = trust->self->name;
+	const struct swim_announcement a = {
+	    .name = {(const uint8_t *)name, strlen(name)},
+	    .meta = {res->self_meta, res->self_metalen},
+	    .at = res->self_at};
+
+	if (res->self_meta != NULL &&
+	    ipport_cmp(&a.at, &find_member(trust, name)->at) != 0)
+		(void)admit_announcement(trust, &a);
+}
+
 void
 enrolment_join_done(struct trust *trust, const struct swim_join_result *res)
 {
 	const bool answered = res->ok || res->refused_name;
 
+	recv_own_entry(trust, res);
 	if (trust->admins.n == 0 || res->only_self || (answered && res->query))
 		return;
 	if (answered && res->by != NULL && !member_supports_records(res->by))

@@ -229,9 +229,13 @@ ticket_names_recv_own_name(struct trust *trust, struct record *rival,
 	struct record own;
 
 	claim_of_self(trust, &own);
-	if (is_same_identity(&own.subject, &rival->subject) ||
-	    !is_ticket_host(trust, &own) || !is_ticket_host(trust, rival) ||
-	    !announcement_valid(&a->at, a->meta.p, a->meta.len))
+	if (!announcement_valid(&a->at, a->meta.p, a->meta.len))
+		return;
+	if (is_same_identity(&own.subject, &rival->subject)) {
+		clone_recv_announcement(trust->join, &a->at, serial);
+		return;
+	}
+	if (!is_ticket_host(trust, &own) || !is_ticket_host(trust, rival))
 		return;
 	name_conflict_suspect(
 	    trust->join, self, &a->at, rival->subject.wireguard);
@@ -248,17 +252,6 @@ ticket_names_is_waiting(const struct trust *trust)
 {
 	return trust->admit.logged_status == HOST_NAME_IN_USE &&
 	       find_record(trust, trust->self->name) == NULL;
-}
-
-/* Show that this host still runs, in case the rival at its address is destroyed. */
-static void
-outdate_rival(struct trust *trust, uint32_t rival_serial)
-{
-	if (rival_serial < trust->state->serial)
-		return;
-	trust->state->serial = rival_serial;
-	self_announce(trust->self);
-	self_save(trust->self, SAVE_SOON);
 }
 
 /* The answer goes to admit_recv_status(). */
@@ -309,8 +302,9 @@ ticket_names_tick(struct trust *trust, int64_t now)
 		swim_exchange(trust->self->swim, now);
 	if (due.disputed.ip.len != 0)
 		ask_disputed_address(trust, now, &due.disputed);
+	/* Show that this host still runs, in case the rival at its address is destroyed. */
 	if (due.rival_serial != 0)
-		outdate_rival(trust, due.rival_serial);
+		self_announce_after(trust->self, due.rival_serial);
 	if (due.may_have_lost_name || is_waiting)
 		ask_for_status(trust, now);
 	if (is_waiting)

@@ -396,8 +396,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 {
 	const json_t *key = json_object_get(j, "ClusterKey"),
 		     *nodes = json_object_get(j, "Nodes"),
-		     *attempt = json_object_get(j, "Attempt"),
-		     *machine = json_object_get(j, "Machine");
+		     *attempt = json_object_get(j, "Attempt");
 
 	if (key == NULL && nodes == NULL)
 		return bad_state(
@@ -420,9 +419,6 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 			 json_integer_value(attempt) == s->attempt;
 	s->moved = get_number(j, "Moved", INT64_MAX);
 	get_ip(json_object_get(j, "Announced"), &s->announced);
-	if (json_is_string(machine))
-		strlcpy(
-		    s->machine, json_string_value(machine), sizeof(s->machine));
 	get_ip(json_object_get(j, "Kept"), &s->kept);
 	s->reach = get_reach(json_object_get(j, "Reach"));
 	get_ip(json_object_get(j, "Observed"), &s->observed);

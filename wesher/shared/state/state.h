@@ -352,8 +352,8 @@ struct state {
 	/* The underlay address that this host announced, and the address from before an
 	 * upgrade that addr/ keeps announcing. len 0: none. */
 	struct ipaddr announced, kept;
-	char
-	    machine[NAME_MAX_LEN + 1]; /* the kernel's host name; "": unknown */
+	/* The kernel's host name. Only 1.2 reads it, and may not join without it. */
+	char machine[NAME_MAX_LEN + 1];
 	enum saved_reach reach;
 	struct ipaddr observed; /* where members saw this host; len 0: none */
 	bool from_go; /* the state was read from Go wesher's file */
