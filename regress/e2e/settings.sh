@@ -126,6 +126,10 @@ has_own_admission() { # MEMBER NAME
 	on "$1" "$WESHER" members | grep -Eq "^$2 +alive .* key "
 }
 
+invitation_is() { # MEMBER NAME STATE: of one of the name's invitations for later
+	on "$1" "$WESHER" members | grep -Eq "^[0-9a-f]{16} +$2 +$3 "
+}
+
 copies_disk() { # FROM TO
 	on "$1" mkdir -p /etc/wesher
 	on "$1" tar -C / -cf "$DIR/backup" etc/wesher var/lib/wesher var/lib/wesher-priv

@@ -264,21 +264,60 @@ host_invite(struct cluster *c, unsigned by, unsigned i)
 	return false;
 }
 
-bool
-host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t)
+/* name is NULL for a ticket for all names. */
+static bool
+make_ticket(struct cluster *c, unsigned by, const char *name, uint32_t seconds,
+    struct ticket *t)
 {
 	uint8_t seed[crypto_sign_SEEDBYTES], pub[SIGNING_KEY_LEN];
 	struct signing_plan p;
 
 	random_bytes(c, seed, sizeof(seed));
 	crypto_sign_seed_keypair(pub, t->secret, seed);
-	if (!begin_plan(c, by, "", &p) ||
-	    plan_ticket(&p, "*", seconds, pub) == -1)
+	if (!begin_plan(c, by, name != NULL ? name : "", &p) ||
+	    (name != NULL ? plan_single_use_ticket(&p, name, seconds, pub)
+			  : plan_ticket(&p, "*", seconds, pub)) == -1) {
+		plan_clear(&p);
 		return false;
+	}
 	plan_sign(&p, admin_key(c->admin_keys).secret);
-	t->record = p.records[0];
+	t->record = p.records[p.nrecords - 1];
 	t->admins = p.trusted;
 	return publish(c, by, &p);
+}
+
+bool
+host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t)
+{
+	return make_ticket(c, by, NULL, seconds, t);
+}
+
+bool
+host_invite_later(struct cluster *c, unsigned by, unsigned i, uint32_t seconds,
+    struct ticket *t)
+{
+	return make_ticket(c, by, cluster_node(c, i)->name, seconds, t);
+}
+
+bool
+host_cancel_invitation(struct cluster *c, unsigned by, unsigned i)
+{
+	const char *name = cluster_node(c, i)->name;
+	struct signing_plan p;
+
+	return begin_plan(c, by, name, &p) &&
+	       plan_cancel_invitations(&p, name, true) == 0 &&
+	       publish(c, by, &p);
+}
+
+bool
+host_keep(struct cluster *c, unsigned by, unsigned i)
+{
+	struct signing_plan p;
+
+	return begin_plan(c, by, NULL, &p) &&
+	       plan_keep_host(&p, cluster_node(c, i)->name) == 0 &&
+	       publish(c, by, &p);
 }
 
 void
@@ -460,6 +499,20 @@ host_inject_rules(struct cluster *c, unsigned by, const char *text)
 	peek_submit_rules(mesh_of(c, by), b, r.len);
 	free(b);
 	sim_rearm(host_current);
+}
+
+bool
+host_has_problem(struct cluster *c, unsigned i, const char *code)
+{
+	struct mesh *m = mesh_of(c, i);
+	unsigned k;
+
+	mesh_review_problems(m, host_now(host_current));
+	for (k = 0; k < m->problems.n; k++)
+		if (strcmp(problem_kinds[m->problems.v[k].code].name, code) ==
+		    0)
+			return true;
+	return false;
 }
 
 bool

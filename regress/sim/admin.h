@@ -28,6 +28,12 @@ bool host_invite(struct cluster *c, unsigned by, unsigned i);
 /* Make a ticket for all names. A host uses it from its next start on. */
 bool
 host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t);
+/* `wesher invite NAME --expires` for the name of host i, and `--cancel`. */
+bool host_invite_later(struct cluster *c, unsigned by, unsigned i,
+    uint32_t seconds, struct ticket *t);
+bool host_cancel_invitation(struct cluster *c, unsigned by, unsigned i);
+/* `wesher invite NAME --keep`. */
+bool host_keep(struct cluster *c, unsigned by, unsigned i);
 void host_use_ticket(struct cluster *c, unsigned i, const struct ticket *t);
 bool host_end_ticket(
     struct cluster *c, unsigned by, const struct ticket *t, bool keep);
@@ -40,6 +46,8 @@ bool host_trusts_only_admin_key(struct cluster *c, unsigned i);
 /* Sign with the present key and hand that to a member, past all checks of the commands. */
 void host_inject_record(struct cluster *c, unsigned by, struct record r);
 void host_inject_rules(struct cluster *c, unsigned by, const char *text);
+/* Does a running host report a problem with this code? */
+bool host_has_problem(struct cluster *c, unsigned i, const char *code);
 /* Has a running host stopped asking for its name? */
 bool host_gave_up_name(struct cluster *c, unsigned i);
 /* Does a running host enforce rules whose signer it takes for an administrator? */

@@ -12,6 +12,7 @@
 
 struct totals {
 	unsigned commands, rebuilds, namesakes, restarts, thefts;
+	unsigned leaves, invitations, second_uses, copies;
 };
 
 static bool
@@ -34,6 +35,10 @@ run_history(
 	sum->namesakes += h.namesakes;
 	sum->restarts += h.restarts;
 	sum->thefts += h.thefts;
+	sum->leaves += h.leaves;
+	sum->invitations += h.invitations;
+	sum->second_uses += h.second_uses;
+	sum->copies += h.copies;
 	cluster_free(h.c);
 	return wrong == NULL;
 }
@@ -53,10 +58,14 @@ histories(const struct sim_options *o, unsigned n)
 	for (k = 0; k < n; k++)
 		failed += !run_history(o->seed + k, true, o->verbose, &sum);
 	sim_row(TITLE,
-	    sim_fmt("%u histories of %d hosts, %u commands, %u hosts rebuilt, "
-		    "%u namesakes, %u restarts after giving up, %u stolen keys",
+	    sim_fmt(
+		"%u histories of %d hosts, %u commands, %u hosts rebuilt, "
+		"%u namesakes, %u restarts after giving up, %u stolen keys, "
+		"%u leaves, %u invitations for later, %u second uses, %u "
+		"copied disks",
 		n, HISTORY_HOSTS, sum.commands, sum.rebuilds, sum.namesakes,
-		sum.restarts, sum.thefts),
+		sum.restarts, sum.thefts, sum.leaves, sum.invitations,
+		sum.second_uses, sum.copies),
 	    "-", sim_fmt("%u break a rule", failed), "none", failed == 0);
 }
 

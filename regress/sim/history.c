@@ -6,9 +6,8 @@
 
 #include "regress/sim/history_int.h"
 
-#define FIRST_MEMBERS 5
-#define YEAR	      (365 * 86400)
-#define WEEK	      (7 * 86400)
+#define YEAR (365 * 86400)
+#define WEEK (7 * 86400)
 
 void
 history_note(const struct history *h, const char *fmt, ...)
@@ -117,13 +116,14 @@ expel(struct history *h, unsigned by, unsigned i)
 	    !host_expel(h->c, by, i))
 		return false;
 	history_signed_for(h, by, i, sure ? FATE_OUT : FATE_EITHER);
+	history_note_cancellation(h, by, i);
 	return true;
 }
 
 static bool
 use_ticket(struct history *h, unsigned by, unsigned i)
 {
-	const unsigned t = pick(h, HISTORY_TICKETS);
+	const unsigned t = pick(h, HISTORY_FLEETS);
 
 	if (h->host[i].fate != FATE_UNUSED || h->host[by].is_off_clock)
 		return false;
@@ -156,7 +156,7 @@ fate_after_ticket(struct history *h, unsigned by, unsigned i)
 static bool
 end_ticket(struct history *h, unsigned by, unsigned other)
 {
-	const unsigned t = other % HISTORY_TICKETS;
+	const unsigned t = other % HISTORY_FLEETS;
 	const bool keep = pick(h, 2) == 0;
 	unsigned i;
 
@@ -284,6 +284,17 @@ switch_power(struct history *h, unsigned i)
 		host_reboot(h->c, i);
 }
 
+void
+history_leave(struct history *h, unsigned i)
+{
+	if (!history_runs(h, i))
+		return;
+	history_note(h, "%u leaves", i);
+	h->leaves++;
+	leave(h->c, i);
+	history_pass(h, 15 * SEC);
+}
+
 static void
 restart(struct history *h, unsigned i)
 {
@@ -292,7 +303,7 @@ restart(struct history *h, unsigned i)
 	start_member(h->c, i);
 }
 
-/* A record that only this host has would be lost with its state. */
+/* A record or rules that only this host has would be lost with its state. */
 static bool
 has_copy(struct history *h, unsigned i)
 {
@@ -301,7 +312,8 @@ has_copy(struct history *h, unsigned i)
 	for (k = 0; k < HISTORY_ANCHORS; k++)
 		if (k != i && history_runs(h, k) &&
 		    host_records_digest(h->c, k) ==
-			host_records_digest(h->c, i))
+			host_records_digest(h->c, i) &&
+		    (h->rules_version == 0 || history_has_rules(h, k)))
 			return true;
 	return false;
 }
@@ -314,6 +326,7 @@ back_up(struct history *h, unsigned i)
 	history_note(
 	    h, h->host[i].has_backup ? "%u is restored" : "%u is backed up", i);
 	crash_member(h->c, i);
+	memset(h->host[i].has_seen, 0, sizeof(h->host[i].has_seen));
 	if (h->host[i].has_backup)
 		host_restore(h->c, i);
 	else
@@ -338,8 +351,8 @@ set_clock(struct history *h, unsigned i)
 	    (long long)(n->host->clock - right));
 }
 
-static void
-destroy(struct history *h, unsigned i)
+void
+history_destroy(struct history *h, unsigned i)
 {
 	stop(h, i);
 	host_reinstall(h->c, i);
@@ -356,11 +369,12 @@ rebuild(struct history *h, unsigned i)
 		return;
 	history_note(h, "%u is destroyed", i);
 	if (h->namesake_of == (int)i) {
-		destroy(h, HISTORY_NAMESAKE);
+		history_destroy(h, HISTORY_NAMESAKE);
 		h->namesake_of = -1;
 	}
-	destroy(h, i);
+	history_destroy(h, i);
 	h->host[i].has_backup = h->host[i].has_run_command = false;
+	memset(h->host[i].has_seen, 0, sizeof(h->host[i].has_seen));
 	h->rebuilds++;
 	if (pick(h, 2) == 0)
 		host_move(h->c, i);
@@ -395,12 +409,12 @@ start_namesake(struct history *h, unsigned i)
 static void
 reuse_name(struct history *h)
 {
-	const unsigned i = FIRST_MEMBERS +
-			   pick(h, HISTORY_HOSTS - FIRST_MEMBERS);
+	const unsigned i = HISTORY_FIRST_MEMBERS +
+			   pick(h, HISTORY_HOSTS - HISTORY_FIRST_MEMBERS);
 	const struct history_host *x = &h->host[i];
 
 	if (x->fate != FATE_MEMBER || x->ticket == -1 ||
-	    x->last.kind != RECORD_NONE)
+	    x->ticket >= HISTORY_FLEETS || x->last.kind != RECORD_NONE)
 		return;
 	if (h->namesake_of == -1 && pick(h, 3) == 0)
 		start_namesake(h, i);
@@ -462,6 +476,10 @@ history_step(struct history *h)
 		events[pick(h, sizeof(events) / sizeof(events[0]))](h, i);
 	if (h->has_attacks && pick(h, 2) == 0)
 		reuse_name(h);
+	for (k = 0; h->has_attacks && k < 2; k++)
+		history_name_event(h);
+	if (h->has_attacks && pick(h, 5) == 0)
+		history_leave(h, pick(h, HISTORY_HOSTS));
 	if (h->has_attacks && h->thefts == 0 && pick(h, 10) == 0)
 		history_theft(h);
 	pause_at_random(h);
@@ -479,7 +497,7 @@ first_members(struct history *h)
 		history_signed_for(h, 0, 0, FATE_MEMBER);
 	}
 	h->host[0].fate = FATE_MEMBER;
-	for (i = 1; i < FIRST_MEMBERS; i++) {
+	for (i = 1; i < HISTORY_FIRST_MEMBERS; i++) {
 		if (h->uses_v1)
 			start_member(h->c, i);
 		else
@@ -497,7 +515,7 @@ history_begin(
 	    .tunnels_carry_gossip = true,
 	    .admission = true,
 	    .keeps_rules = true,
-	    .unadmitted_from = seed % 3 == 0 ? FIRST_MEMBERS : 0,
+	    .unadmitted_from = seed % 3 == 0 ? HISTORY_FIRST_MEMBERS : 0,
 	    .has_unadmitted = true,
 	    .forget_after = HISTORY_FORGET_AFTER,
 	    .level = verbose > 2   ? LOG_L_DEBUG
@@ -522,7 +540,7 @@ history_begin(
 	}
 	first_members(h);
 	if (has_attacks)
-		(void)use_ticket(h, 0, FIRST_MEMBERS);
+		(void)use_ticket(h, 0, HISTORY_FIRST_MEMBERS);
 	run_for(h->c, 15 * SEC);
 }
 
@@ -562,7 +580,7 @@ destroy_one_claimant(struct history *h)
 		i = (unsigned)h->gone;
 	}
 	history_note(h, "%u is destroyed", i);
-	destroy(h, i);
+	history_destroy(h, i);
 	history_pass(h, 120 * SEC);
 }
 

@@ -8,10 +8,14 @@
  * happens to its hosts. The history keeps its own account of who must be a member in the
  * end, without the daemon's rules for records.
  */
-#define HISTORY_HOSTS	9
-#define HISTORY_ANCHORS 2 /* the hosts of --join, which are never expelled */
-#define HISTORY_TICKETS 2
-/* One more host, which only ever runs under the name of a ticket host. */
+#define HISTORY_HOSTS	      9
+#define HISTORY_ANCHORS	      2 /* the hosts of --join, which are never expelled */
+#define HISTORY_FIRST_MEMBERS 5
+#define HISTORY_FLEETS	      2 /* tickets for many hosts */
+/* The other tickets are the hosts' invitations for later. */
+#define HISTORY_INVITATION(i) (HISTORY_FLEETS + (i))
+#define HISTORY_TICKETS	      HISTORY_INVITATION(HISTORY_HOSTS)
+/* One more host, which only ever runs under the name of a different host. */
 #define HISTORY_NAMESAKE HISTORY_HOSTS
 /* --forget-after is short, so that an absence can be longer. */
 #define HISTORY_FORGET_AFTER 300
@@ -36,6 +40,8 @@ struct history {
 		    last; /* that the administrator has made for its name */
 		int ticket; /* by which it came; or -1 */
 		bool has_backup, is_off_clock, has_run_command;
+		/* It has listed that host, which had used an invitation for later. */
+		bool has_seen[HISTORY_HOSTS];
 	} host[HISTORY_HOSTS];
 	struct ticket ticket[HISTORY_TICKETS];
 	enum fate ticket_fate[HISTORY_TICKETS];
@@ -45,13 +51,15 @@ struct history {
 	uint32_t
 	    rules_version; /* that the administrator has applied last; 0: none */
 	unsigned rebuilds, namesakes, thefts;
+	unsigned leaves, invitations, second_uses, copies;
 	unsigned restarts; /* of hosts that had given up their name */
 	unsigned commands; /* that were accepted */
 	const char *broken; /* the first rule that did not hold; or NULL */
 };
 
 /* Make a settled mesh, with version 1 signatures for one seed in three. With has_attacks,
- * ticket hosts are also rebuilt or get a namesake, and the administrator's key is stolen. */
+ * ticket hosts are also rebuilt or get a namesake, the administrator's key is stolen, hosts
+ * leave, invitations for later are used once or twice, and disks are copied. */
 void history_begin(
     struct history *h, uint64_t seed, bool has_attacks, unsigned verbose);
 /* One random event, and some time. */
@@ -60,6 +68,8 @@ void history_step(struct history *h);
 void history_end(struct history *h);
 /* history_rules.c: check what must hold at any moment. */
 void history_watch(struct history *h);
+/* Is the host a member by its invitation for later alone? */
+bool history_has_used_invitation(const struct history *h, unsigned i);
 /* Does the host enforce the rules that the administrator has applied last? */
 bool history_has_rules(struct history *h, unsigned i);
 /* Returns NULL if the mesh has settled as it must, or else what is wrong. */

@@ -29,6 +29,17 @@ void history_mishap(struct history *h);
 /* Mend the network and the clocks, and start all hosts. */
 void history_mend(struct history *h);
 
+void history_leave(struct history *h, unsigned i);
+/* Stop the host, and install it anew. */
+void history_destroy(struct history *h, unsigned i);
+
+/* history_names.c */
+
+/* Something happens to an invitation for later, or a disk is copied. */
+void history_name_event(struct history *h);
+/* Enter into the account that host `by` may have cancelled the invitation of host i. */
+void history_note_cancellation(struct history *h, unsigned by, unsigned i);
+
 /* history_theft.c */
 
 /* After a replacement of the key, apply the rules unless it has signed them again. */

@@ -15,11 +15,26 @@ keeps_expelled(struct history *h, unsigned i, unsigned k)
 	       h->host[k].fate == FATE_OUT && host_has(h->c, i, k);
 }
 
+static void
+note_seen_hosts(struct history *h)
+{
+	unsigned i, k;
+
+	for (i = 0; i < HISTORY_HOSTS; i++)
+		for (k = 0; k < HISTORY_HOSTS; k++)
+			h->host[i].has_seen[k] |=
+			    i != k && history_has_used_invitation(h, k) &&
+			    history_runs(h, i) &&
+			    member_status(h->c, i, k) == MEMBER_ALIVE &&
+			    host_has(h->c, i, k);
+}
+
 void
 history_watch(struct history *h)
 {
 	unsigned i, k;
 
+	note_seen_hosts(h);
 	for (i = 0; i < HISTORY_HOSTS; i++)
 		for (k = 0; k < HISTORY_HOSTS && h->broken == NULL; k++) {
 			if (!keeps_expelled(h, i, k))

@@ -1,7 +1,7 @@
 /*
  * wesher invite prints an invitation, waits until the new host joins, and signs its
- * admission. With --ticket or --expires it prints a ticket and exits, and --keep signs the
- * admission of a host that has joined with one.
+ * admission. With --ticket or --expires it prints a ticket or an invitation for later, and
+ * exits. --keep signs the admission of a host that has joined with one of these.
  *
  * The daemon cannot choose what is signed: sign/this_host.c verifies this host, and
  * the new host proves that it has the secret. The daemon does choose the settings and
@@ -61,7 +61,7 @@ make_ticket(struct session *s, struct conf *t)
 	if (invitation_plan_ticket(&s->plan, s->o, t) == -1)
 		return 1;
 	plan_show(&s->plan, stderr);
-	if ((ret = session_publish(s, NULL)) != 0)
+	if ((ret = session_publish(s, stderr)) != 0)
 		return ret;
 	t->invitation.by[0] = '\0';
 	t->invitation.ticket = s->plan.records[s->plan.nrecords - 1];
@@ -72,25 +72,24 @@ make_ticket(struct session *s, struct conf *t)
 		      "ticket:\n" JOIN_COMMAND,
 		    stderr);
 	else
-		fprintf(stderr,
-		    PASTE_ADVICE "when it has joined, run this here:\n"
-				 "    wesher invite %s --keep%s\n",
-		    s->o->operand, s->o->operand,
-		    interface_option(s->proxy.interface));
+		fprintf(stderr, PASTE_ADVICE, s->o->operand);
 	return 0;
 }
 
 static int
-keep_host(struct session *s)
+keep_or_cancel(struct session *s)
 {
 	int ret;
 
 	if ((ret = session_load_snapshot(s, NULL)) != 0)
 		return ret;
-	if (plan_keep_host(&s->plan, s->o->operand) == -1)
+	if ((s->o->keep ? plan_keep_host(&s->plan, s->o->operand)
+			: plan_cancel_invitations(
+			      &s->plan, s->o->operand, true)) == -1)
 		return 1;
 	plan_show(&s->plan, stderr);
-	if ((ret = session_publish(s, stderr)) == 0 && s->plan.nrecords > 1)
+	if ((ret = session_publish(s, stderr)) == 0 && s->o->keep &&
+	    s->plan.nrecords > 1)
 		fprintf(stderr, "%s is admitted in its place\n", s->o->operand);
 	return ret;
 }
@@ -183,6 +182,10 @@ invite_host(struct session *s, struct conf *t, const char *name)
 					 s->plan.ledger->head.nretired == 0;
 	if (s->o->given[O_EXPIRES])
 		return make_ticket(s, t);
+	if (plan_cancel_invitations(&s->plan, name, false) == -1)
+		return 1;
+	if (s->plan.nrecords > 0 && (ret = session_publish(s, stderr)) != 0)
+		return ret;
 	/* An older release accepts no invitation without the cluster key. */
 	t->nkeys = s->snapshot->uses_v1 || !s->host.has_records;
 	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));
@@ -208,10 +211,10 @@ invite_main(struct conf *c, const struct options *o)
 	int ret;
 
 	if (session_start(&s, c, o) != 0 || session_check_key(&s) != 0 ||
-	    (!o->keep && session_unlock(&s) != 0))
+	    (!o->keep && !o->cancel && session_unlock(&s) != 0))
 		ret = 1;
-	else if (o->keep)
-		ret = keep_host(&s);
+	else if (o->keep || o->cancel)
+		ret = keep_or_cancel(&s);
 	else if ((ret = prepare_invitation(&s, c,
 		      o->operand != NULL ? o->operand : s.host.name, &token)) ==
 		 0)

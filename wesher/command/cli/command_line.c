@@ -381,10 +381,12 @@ check_combinations(struct parser *p)
 	    o->operand == NULL)
 		return fail(p,
 		    "--keep can only be used with a NAME, or to end a ticket");
+	if (o->cancel && o->operand == NULL)
+		return fail(p, "--cancel can only be used with a NAME");
 	if (o->operand != NULL &&
-	    o->keep + o->replace + o->given[O_EXPIRES] > 1)
-		return fail(
-		    p, "give only one of --expires, --keep and --replace");
+	    o->keep + o->replace + o->cancel + o->given[O_EXPIRES] > 1)
+		return fail(p, "give only one of --cancel, --expires, --keep "
+			       "and --replace");
 	return 0;
 }
 

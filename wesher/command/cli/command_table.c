@@ -285,14 +285,14 @@ const struct command commands[] = {
     {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a host name", NULL},
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_REPLACE, O_TICKET,
-	    O_EXPIRES, O_KEEP, O_JOIN),
+	    O_EXPIRES, O_KEEP, O_CANCEL, O_JOIN),
 	.summary = "invite and admit a new host, or make a ticket",
 	.description = "Print an invitation for the host NAME, wait until that "
 	    "host starts with it (wesher up --invitation-file -), and admit it. The "
 	    "invitation is valid once, while this command runs. With --expires, "
-	    "exit at once: the host can join later, and --keep then signs its "
-	    "admission. With --ticket in "
-	    "place of NAME, print an invitation for many hosts, and exit.",
+	    "exit at once: one host can join until that time, and then stays a "
+	    "member. A new invitation cancels an open one, and so does --cancel. With "
+	    "--ticket in place of NAME, print a ticket for many hosts, and exit.",
 	.example = "wesher invite host2"},
     {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a member's name",
@@ -300,9 +300,9 @@ const struct command commands[] = {
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_TICKET, O_KEEP, O_YES),
 	.summary = "revoke the admission of a member, or a ticket",
 	.description = "Revoke the admission of a member, and wait until the others "
-	    "have removed their tunnels to it and have a new cluster key. With "
-	    "--ticket in place of NAME, revoke a ticket and the admissions of its "
-	    "hosts.",
+	    "have removed their tunnels to it and have a new cluster key. If NAME "
+	    "has only an open invitation, cancel that. With --ticket in place of NAME, "
+	    "revoke a ticket and the admissions of its hosts.",
 	.example = "wesher expel host3"},
     {.name = "request", .group = "Admit", .run = request_main,
 	.options = OPTIONS(CLIENT_OPTIONS, O_RECORDS),

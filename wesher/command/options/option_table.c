@@ -53,8 +53,8 @@ const struct opt opts[NOPTS] = {
 	CUSTOM},
     [O_EXPIRES] = {"expires", "TIME", F_NOENV, NULL,
 	"a time from 1s to 3650d, like 90m, 12h, 30d or 2w",
-	"how long the invitation or ticket is valid, like 1d or 2w (a ticket: "
-	"24h)",
+	"how long a host can join, like 1d or 2w (a ticket: 24h); it then "
+	"stays a member",
 	CUSTOM},
     [O_EXPEL] = {"expel", "NAME", F_NOENV, VALUES_MEMBERS, "a member's name",
 	"sign the expulsion of a member", CUSTOM},
@@ -64,6 +64,8 @@ const struct opt opts[NOPTS] = {
 	"sign the admission of a host that has joined, or of all hosts of the "
 	"ticket",
 	IN_OPTIONS(keep)},
+    [O_CANCEL] = {"cancel", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"cancel the open invitation for NAME", IN_OPTIONS(cancel)},
     [O_UPGRADE] = {"upgrade", NULL, F_BOOL | F_NOENV, NULL, "true or false",
 	"sign the end of version 1 signatures", IN_OPTIONS(upgrade)},
     [O_FULL_TUNNEL] = {"full-tunnel", NULL, F_BOOL | F_NOENV, NULL,

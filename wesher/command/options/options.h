@@ -45,6 +45,7 @@ enum opt_id {
 	O_EXPEL,
 	O_END_TICKET,
 	O_KEEP,
+	O_CANCEL,
 	O_UPGRADE,
 	O_FULL_TUNNEL,
 	O_ENDPOINT,
@@ -192,7 +193,7 @@ struct options {
 	const char *new_admin_file, *new_pass_file;
 	const char *ticket, *expel, *end_ticket;
 	uint32_t expires; /* lifetime of a ticket, in seconds */
-	bool replace, keep, records, upgrade;
+	bool replace, keep, cancel, records, upgrade;
 	uint8_t mesh[MESH_ID_LEN]; /* --mesh, or zeros */
 
 	/* For wesher device, status and key. Other commands have --json too. */

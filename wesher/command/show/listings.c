@@ -1,6 +1,6 @@
 /*
- * The simple tables: routes, devices and domains in `wesher status`, and admitted hosts, tickets
- * and expelled names in `wesher members`.
+ * The simple tables: routes, devices and domains in `wesher status`, and admitted hosts,
+ * invitations, tickets and expelled names in `wesher members`.
  */
 #include <string.h>
 
@@ -144,7 +144,8 @@ put_signer(const json_t *obj, char *cell)
 	char text[CELL_SIZE / 2];
 
 	if (reply_has_text(obj, "ticket"))
-		snprintf(cell, CELL_SIZE, "ticket %s",
+		snprintf(cell, CELL_SIZE, "%s %s",
+		    reply_is_true(obj, "invited") ? "invitation" : "ticket",
 		    reply_text(obj, "ticket", text, sizeof(text)));
 	else if (reply_has_text(obj, "key"))
 		snprintf(cell, CELL_SIZE, "key %.*s%s", KEY_CHARS_SHOWN,
@@ -178,7 +179,9 @@ ticket_row(const json_t *obj, struct listing_row *r)
 {
 	reply_text(obj, "id", r->cell[0], CELL_SIZE);
 	reply_text(obj, "names", r->cell[1], CELL_SIZE);
-	reply_text(obj, "state", r->cell[2], CELL_SIZE);
+	reply_text(obj,
+	    reply_has_text(obj, "invitation") ? "invitation" : "state",
+	    r->cell[2], CELL_SIZE);
 	put_date(obj, "expires", r->cell[3]);
 	put_signer(obj, r->cell[4]);
 }
@@ -189,7 +192,7 @@ show_admissions(FILE *out, const json_t *doc)
 	static const struct listing members = {"members",
 	    {"NAME", "STATE", "MODE", "SINCE", "BY"}, CELL_SIZE, member_row};
 	static const struct listing tickets = {"tickets",
-	    {"TICKET", "NAMES", "STATE", "EXPIRES", "BY"}, CELL_SIZE,
+	    {"INVITATION/TICKET", "NAMES", "STATE", "EXPIRES", "BY"}, CELL_SIZE,
 	    ticket_row};
 	static const struct listing expelled = {
 	    "expelled", {"EXPELLED", "SINCE", "BY"}, CELL_SIZE, expelled_row};

@@ -29,6 +29,7 @@ struct name_history {
 	const struct record *claim;
 	bool is_alive;
 	const struct record *unverified; /* signed by an untrusted key */
+	const struct record *open_mark; /* of an unused invitation */
 };
 
 void
@@ -62,7 +63,8 @@ add_to_history(const struct signing_plan *p, const struct snapshot_entry *e,
 	if (e->is_host) {
 		h->claim = r;
 		h->is_alive = e->is_alive;
-	}
+	} else if (kind == RECORD_BY_TICKET)
+		h->open_mark = r;
 	if (kind >= RECORD_V1_ADMISSION) {
 		if (p->snapshot->uses_v1 &&
 		    record_v1_sig_is_valid(&p->trusted, r))
@@ -266,12 +268,87 @@ last_identity(const struct name_history *h)
 	return id;
 }
 
+static bool
+is_or_was_member(const struct signing_plan *p, const char *name)
+{
+	const struct name_history h = history_of(p, name);
+
+	return h.last != NULL || h.unverified != NULL || h.claim != NULL ||
+	       name_is_in_ledger(p, name);
+}
+
+/* Is this RECORD_BY_TICKET, which may be NULL, about that ticket? */
+static bool
+is_of_ticket(const struct record *r, const struct record *ticket)
+{
+	return r != NULL && r->sig.kind == RECORD_BY_TICKET &&
+	       r->sig.number == ticket_id(ticket->subject.signing);
+}
+
+static void
+add_ticket_end(struct signing_plan *p, const struct record *ticket)
+{
+	struct record *r = add_record(p, RECORD_TICKET_END, ticket->name);
+
+	r->subject = ticket->subject;
+	r->sig.number = ticket->sig.number;
+	if (ticket_is_single_use(ticket))
+		r->sig.time = is_of_ticket(history_of(p, r->name).claim, ticket)
+				  ? ENDED_AFTER_USE_TIME
+				  : CANCELLED_TIME;
+	else if (ticket->sig.kind == RECORD_TICKET_END &&
+		 ticket->sig.time >= r->sig.time)
+		r->sig.time = ticket->sig.time + 1;
+}
+
+int
+plan_cancel_invitations(struct signing_plan *p, const char *name, bool is_asked)
+{
+	const struct name_history h = history_of(p, name);
+	uint32_t i;
+
+	/* A record for the name has made its invitations void. */
+	for (i = 0; h.last == NULL && i < p->snapshot->n; i++) {
+		const struct record *r = &p->snapshot->entry[i].record;
+
+		if (!ticket_is_single_use(r) || strcmp(r->name, name) != 0 ||
+		    is_of_ticket(h.claim, r) || !is_trusted_record(p, r))
+			continue;
+		if (!is_asked && !is_of_ticket(h.open_mark, r)) {
+			log_errorx(
+			    "a host may have used the earlier invitation under "
+			    "1.2: run `wesher invite %s --cancel` first, "
+			    "which cuts such a host off",
+			    name);
+			return -1;
+		}
+		add_ticket_end(p, r);
+	}
+	if (!is_asked || p->nrecords > 0)
+		return 0;
+	log_errorx(
+	    "%s has no open invitation; `wesher expel` removes a member", name);
+	return -1;
+}
+
 int
 plan_expel(struct signing_plan *p, const char *name)
 {
 	const struct name_history h = history_of(p, name);
 	const struct identity id = last_identity(&h);
+	bool is_only_invited = h.open_mark != NULL &&
+			       !is_or_was_member(p, name);
+	uint32_t i;
 
+	/* With a ticket for many hosts, one that this member does not know may have the name. */
+	for (i = 0; i < p->snapshot->n; i++) {
+		const struct record *r = &p->snapshot->entry[i].record;
+
+		if (r->sig.kind == RECORD_TICKET && !ticket_is_single_use(r))
+			is_only_invited &= !ticket_covers(r->name, name);
+	}
+	if (is_only_invited)
+		return plan_cancel_invitations(p, name, true);
 	return add_for_name(p, RECORD_EXPULSION, name, &h, &id);
 }
 
@@ -373,18 +450,6 @@ admit_ticket_host(struct signing_plan *p, const struct record *ticket,
 	return plan_admit(p, claim.name, &claim.subject);
 }
 
-static void
-add_ticket_end(struct signing_plan *p, const struct record *ticket)
-{
-	struct record *r = add_record(p, RECORD_TICKET_END, ticket->name);
-
-	r->subject = ticket->subject;
-	r->sig.number = ticket->sig.number;
-	if (ticket->sig.kind == RECORD_TICKET_END &&
-	    ticket->sig.time >= r->sig.time)
-		r->sig.time = ticket->sig.time + 1;
-}
-
 int
 plan_end_ticket(struct signing_plan *p, const char *which, bool keep)
 {
@@ -404,12 +469,18 @@ plan_end_ticket(struct signing_plan *p, const char *which, bool keep)
 		log_warnx(
 		    "only the hosts in this list are kept: one that is stopped "
 		    "or has left needs an invitation or a new ticket");
-	for (i = 0; keep && i < p->snapshot->n; i++) {
-		const struct snapshot_entry *e = &p->snapshot->entry[i];
+	for (i = 0; i < p->snapshot->n; i++) {
+		const struct record *r = &p->snapshot->entry[i].record;
 
-		if (e->is_host && ticket_covers(ticket->name, e->record.name) &&
-		    admit_ticket_host(p, ticket, &e->record) == -1)
+		if (!p->snapshot->entry[i].is_host ||
+		    !ticket_covers(ticket->name, r->name))
+			continue;
+		if (keep && admit_ticket_host(p, ticket, r) == -1)
 			return -1;
+		/* The ticket covers only names that need no escaping. */
+		if (!keep && is_of_ticket(r, ticket) &&
+		    history_of(p, r->name).last == NULL)
+			log_warnx("this cuts off the member %s", r->name);
 	}
 	add_ticket_end(p, ticket);
 	return 0;
@@ -419,12 +490,9 @@ int
 plan_single_use_ticket(struct signing_plan *p, const char *name,
     uint32_t seconds, const uint8_t key[SIGNING_KEY_LEN])
 {
-	const struct name_history h = history_of(p, name);
 	char buf[ESCAPED_NAME_SIZE];
-	uint32_t i;
 
-	if (h.last != NULL || h.unverified != NULL || h.claim != NULL ||
-	    name_is_in_ledger(p, name)) {
+	if (is_or_was_member(p, name)) {
 		log_errorx(
 		    "--expires: a member has or had the name %s; choose a "
 		    "different one, or invite it without --expires",
@@ -439,14 +507,8 @@ plan_single_use_ticket(struct signing_plan *p, const char *name,
 		    escape_name(name, buf));
 		return -1;
 	}
-	for (i = 0; i < p->snapshot->n; i++) {
-		const struct record *r = &p->snapshot->entry[i].record;
-
-		if (ticket_is_single_use(r) && strcmp(r->name, name) == 0 &&
-		    is_trusted_record(p, r))
-			add_ticket_end(p, r);
-	}
-	if (plan_ticket(p, name, seconds, key) == -1)
+	if (plan_cancel_invitations(p, name, false) == -1 ||
+	    plan_ticket(p, name, seconds, key) == -1)
 		return -1;
 	p->records[p->nrecords - 1].sig.time = SINGLE_USE_TIME;
 	return 0;

@@ -27,11 +27,15 @@ show_subject(const struct record *r, FILE *out)
 		    name, key);
 		break;
 	case RECORD_TICKET:
-		fprintf(out, "the ticket %s for %s until %s", id, name,
+		fprintf(out,
+		    "the %s %s (%s can join until %s, and then stays a member "
+		    "until you expel it)",
+		    ticket_noun(r), id, name,
 		    date_str((int64_t)r->sig.number, date));
 		break;
 	case RECORD_TICKET_END:
-		fprintf(out, "the end of the ticket %s for %s", id, name);
+		fprintf(out, "the end of the %s %s for %s", ticket_noun(r), id,
+		    name);
 		break;
 	case RECORD_SUCCESSION:
 		fprintf(out, "the new administrator's key %s", key);

@@ -148,10 +148,15 @@ void plan_clear(struct signing_plan *p);
 /* These functions add records. They return 0, or -1 after logging the error. */
 int
 plan_admit(struct signing_plan *p, const char *name, const struct identity *id);
+/* If only an open invitation can have the name, this cancels it, and the name stays free. */
 int plan_expel(struct signing_plan *p, const char *name);
 int plan_ticket(struct signing_plan *p, const char *names, uint32_t seconds,
     const uint8_t key[SIGNING_KEY_LEN]);
-/* Add a ticket for one host of this name, and revoke an earlier one. */
+/* Cancel the name's open invitations for later. One whose use is unknown is cancelled only
+ * with is_asked, and is an error otherwise. With is_asked there must be one to cancel. */
+int plan_cancel_invitations(
+    struct signing_plan *p, const char *name, bool is_asked);
+/* Add an invitation for later, which is a ticket for one host, and cancel an open one. */
 int plan_single_use_ticket(struct signing_plan *p, const char *name,
     uint32_t seconds, const uint8_t key[SIGNING_KEY_LEN]);
 /* Admit a host that has joined with a ticket, and revoke a single-use ticket. This needs the

@@ -256,6 +256,21 @@ review_shared_name(struct mesh *m, const struct member *mb)
 	    ipport_str(&c->at, at[1]), key_str(c->key, key[1]));
 }
 
+static void
+review_second_use(struct mesh *m)
+{
+	const struct record *second = &m->trust.records.second_use,
+			    *first = uses_holder(&m->trust, second->name);
+	char key[2][KEY_STRLEN];
+
+	if (first != NULL)
+		problem_report(&m->problems, PROBLEM_NAME_SHARED, first->name,
+		    "two hosts have used its invitation; this member accepts "
+		    "the key %s, and refuses %s",
+		    key_str(first->subject.wireguard, key[0]),
+		    key_str(second->subject.wireguard, key[1]));
+}
+
 void
 review_members(struct mesh *m)
 {
@@ -282,6 +297,7 @@ review_members(struct mesh *m)
 		    "this host misses answers (health %u)", health);
 	if (!m->self.is_dormant)
 		review_reachable_members(m);
+	review_second_use(m);
 	review_name_case(m);
 	note_unused_routes(m);
 	note_silent_hosts(m);

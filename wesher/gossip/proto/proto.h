@@ -439,6 +439,7 @@ enum meta_dialect {
 #define META_SUCCESSIONS      0x100000 /* keeps the successions of earlier keys */
 #define META_RESTS \
 	0x200000 /* lets idle paths rest, or supports members that do */
+#define META_USES 0x400000 /* keeps the uses of invitations for later */
 
 /* The public WireGuard endpoint of a member behind NAT, as others see it. */
 struct outer {

@@ -173,7 +173,7 @@ list_member(
 
 	/* clang-format off */
 	json_object_set_new_nocheck(l->members, h->claim.name, json_pack(
-	    "{s:o, s:s, s:s?, s:b, s:o, s:o, s:o, s:b, s:o}",
+	    "{s:o, s:s, s:s?, s:b, s:o, s:o, s:o, s:b, s:b, s:o}",
 	    "name", json_text(h->claim.name),
 	    "state", host_state_name(l, h),
 	    "mode", admission_mode_name(h),
@@ -181,6 +181,7 @@ list_member(
 	    "since", r != NULL ? json_integer(r->sig.time) : json_null(),
 	    "key", r != NULL && !by_ticket ? signer_of(l->trust, r) : json_null(),
 	    "ticket", by_ticket ? ticket_id_json(r->sig.number) : json_null(),
+	    "invited", by_ticket && uses_holder(l->trust, r->name) != NULL,
 	    "old_format", r != NULL && r->sig.has_v1_sig,
 	    "pubkey", base64_of(h->claim.subject.wireguard, WG_KEY_LEN)));
 	/* clang-format on */
@@ -201,8 +202,7 @@ list_host(void *arg, const struct known_host *h)
 	} else if (r != NULL && r->sig.kind == RECORD_ADMISSION &&
 		   memcmp(&r->subject, &claim.subject, sizeof(r->subject)) == 0)
 		list_member(l, h, r);
-	else if (claim.sig.kind != RECORD_BY_TICKET ||
-		 strcmp(host_state_name(l, h), "left") != 0)
+	else if (!h->is_gone)
 		list_member(l, h, &claim);
 }
 
@@ -247,17 +247,43 @@ list_expelled(const struct listing *l, json_t *expelled, const struct record *r)
 		(json_int_t)r->sig.time, "key", signer_of(l->trust, r)));
 }
 
+/* Returns NULL for a ticket for many hosts. */
+static const char *
+invitation_state(
+    const struct trust *trust, const struct record *r, bool expired)
+{
+	const struct record *use = uses_find(trust, r->name);
+	const bool is_known = use != NULL &&
+			      use->sig.number == ticket_id(r->subject.signing);
+
+	if (!ticket_is_invitation(r))
+		return NULL;
+	if (r->sig.time == ENDED_AFTER_USE_TIME ||
+	    (is_known && !use_is_open_mark(use)))
+		return "used";
+	/* No ticket admits a host under a name that has a record. */
+	if (r->sig.kind == RECORD_TICKET_END ||
+	    record_set_name(&trust->mesh->records, r->name) != NULL)
+		return "cancelled";
+	if (!is_known)
+		return "unknown";
+	return expired ? "expired" : "open";
+}
+
 static json_t *
 ticket_json(const struct trust *trust, const struct record *r)
 {
 	const bool expired = (uint64_t)self_wall(trust->self) > r->sig.number;
+	const char *invitation = invitation_state(trust, r, expired);
 
 	/* clang-format off */
-	return json_pack("{s:o, s:o, s:s, s:I, s:o}",
+	return json_pack("{s:o, s:o, s:s, s:s?, s:I, s:o}",
 	    "id", ticket_id_json(ticket_id(r->subject.signing)),
 	    "names", json_text(r->name),
 	    "state", r->sig.kind == RECORD_TICKET_END ? "ended" :
+		invitation != NULL && strcmp(invitation, "used") == 0 ? "used" :
 		expired ? "expired" : "valid",
+	    "invitation", invitation,
 	    "expires", (json_int_t)r->sig.number,
 	    "key", signer_of(trust, r));
 	/* clang-format on */

@@ -6,7 +6,7 @@
  * 	has_id		a record has fixed the id
  * 	old_format	version 1 signatures are needed too
  * 	informed	this host has heard from its mesh, so the above are current
- * 	records		in base64; with a NAME only that name's
+ * 	records		in base64, and open marks; with a NAME only those for that name
  * 	hosts		{"claim", "alive"} of each known host, or of NAME
  * 	name_taken	the NAME is new, and differs only in letter case from a taken one
  * 	doors		ADDRESS:PORT of members that a new host can reach
@@ -31,7 +31,9 @@ struct host_lists {
 static bool
 is_wanted(const struct host_lists *g, const struct record *r)
 {
-	return g->name == NULL || strcmp(r->name, g->name) == 0;
+	return g->name == NULL || strcmp(r->name, g->name) == 0 ||
+	       (r->sig.kind == RECORD_TICKET &&
+		   ticket_covers(r->name, g->name));
 }
 
 static json_t *
@@ -60,9 +62,7 @@ gather_host(void *arg, const struct known_host *h)
 							      : g->addrs;
 	struct ipport joined;
 
-	if (is_wanted(g, &h->claim) &&
-	    (mb == NULL || mb->state != MEMBER_LEFT ||
-		h->claim.sig.kind != RECORD_BY_TICKET))
+	if (is_wanted(g, &h->claim) && !h->is_gone)
 		json_array_append_new(g->hosts,
 		    json_pack("{s:o, s:b}", "claim", record_json(&h->claim),
 			"alive", h->is_alive));
@@ -92,6 +92,7 @@ static json_t *
 gather_records(const struct trust *trust, const struct host_lists *g)
 {
 	const struct record_set *s = &trust->mesh->records;
+	const struct record_set *uses = &trust->mesh->uses;
 	const struct expelled_hosts *old = &trust->state->expelled;
 	json_t *list = json_array();
 	struct record r;
@@ -101,6 +102,10 @@ gather_records(const struct trust *trust, const struct host_lists *g)
 		if (is_wanted(g, s->v[i]) &&
 		    s->v[i]->sig.kind != RECORD_SUCCESSION)
 			json_array_append_new(list, record_json(s->v[i]));
+	for (i = 0; i < uses->n; i++)
+		if (is_wanted(g, uses->v[i]) && use_is_open_mark(uses->v[i]) &&
+		    uses_find(trust, uses->v[i]->name) != NULL)
+			json_array_append_new(list, record_json(uses->v[i]));
 	for (i = 0; i < old->n; i++) {
 		record_from_v1(&r, &old->v[i].by, &identity_none,
 		    old->v[i].name, strlen(old->v[i].name));

@@ -96,12 +96,15 @@ static enum admission_status
 status_by_ticket(const struct trust *trust, struct record *claim)
 {
 	const struct record *ticket = find_ticket(trust, claim->sig.number);
+	const struct record *use = uses_holder(trust, claim->name);
 
 	if (ticket == NULL || !ticket_covers(ticket->name, claim->name))
 		return HOST_UNSIGNED;
 	memcpy(claim->sig.signer, ticket->subject.signing, SIGNING_KEY_LEN);
 	if (ticket->sig.kind == RECORD_TICKET_END)
 		return HOST_TICKET_ENDED;
+	if (use != NULL && !is_same_identity(&use->subject, &claim->subject))
+		return HOST_NAME_IN_USE;
 	return record_is_signed(claim) ? HOST_ADMITTED : HOST_UNSIGNED;
 }
 
@@ -197,11 +200,12 @@ admission_status_reason(enum admission_status s)
 	    [HOST_EXPELLED] = "it was expelled by the administrator",
 	    [HOST_REPLACED] =
 		"a later admission of its name is for different keys",
-	    [HOST_TICKET_ENDED] = "the administrator has ended its ticket",
+	    [HOST_TICKET_ENDED] =
+		"the administrator has ended its ticket or invitation",
 	    [HOST_TICKET_EXPIRED] =
-		"its ticket has expired, or a clock is wrong",
-	    [HOST_NAME_IN_USE] =
-		"its name is in use, and a ticket cannot take it",
+		"its invitation or ticket has expired, or a clock is wrong",
+	    [HOST_NAME_IN_USE] = "its name is in use, or a different host has "
+				 "used its invitation",
 	    [HOST_HAS_V1_SIGNATURE] =
 		"its admission has the old format, which this mesh has ended",
 	    [HOST_OF_OTHER_MESH] = "it has the records of a different mesh"};
@@ -267,7 +271,8 @@ visit_absent_host(const struct trust *trust, const struct state_node *n,
 {
 	struct known_host h;
 
-	if (find_member(trust, n->name) != NULL)
+	if (find_member(trust, n->name) != NULL ||
+	    uses_holder(trust, n->name) != NULL)
 		return;
 	describe_host(n->name, n->meta, n->metalen, &h);
 	memcpy(h.claim.subject.wireguard, n->pubkey, WG_KEY_LEN);
@@ -280,6 +285,7 @@ admission_each_host(const struct trust *trust,
 {
 	const struct member_table *t = trust_members(trust);
 	const struct failed_members *f = trust->join->failed;
+	const struct record_set *uses = &trust->mesh->uses;
 	const struct state_node *failed;
 	struct known_host h;
 	int64_t since;
@@ -294,6 +300,9 @@ admission_each_host(const struct trust *trust,
 		h.member = mb;
 		h.is_self = mb->is_self;
 		h.is_alive = mb->state <= MEMBER_SUSPECT;
+		h.is_gone = mb->state == MEMBER_LEFT &&
+			    h.claim.sig.kind == RECORD_BY_TICKET &&
+			    uses_holder(trust, mb->name) == NULL;
 		visit(arg, &h);
 	}
 	for (i = 0; i < trust->state->nnodes; i++)
@@ -303,4 +312,8 @@ admission_each_host(const struct trust *trust,
 		if (state_find_node(trust->state, failed->name) == NULL)
 			visit_absent_host(trust, failed, visit, arg);
 	}
+	for (i = 0; i < uses->n; i++)
+		if (uses_holder(trust, uses->v[i]->name) != NULL &&
+		    find_member(trust, uses->v[i]->name) == NULL)
+			visit(arg, &(struct known_host){.claim = *uses->v[i]});
 }

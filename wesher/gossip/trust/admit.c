@@ -272,6 +272,9 @@ admit_announcement(struct trust *trust, const struct swim_announcement *a)
 		return false;
 	}
 	s = admission_status_of(trust, &claim);
+	/* A member that keeps no uses may have let a second host in. */
+	if (s == HOST_NAME_IN_USE)
+		(void)uses_learn(trust, &claim);
 	if (admission_relies_on_ticket(trust, &claim, s) &&
 	    ticket_names_refuse_announcement(trust, &claim, a))
 		s = HOST_NAME_IN_USE;
@@ -280,8 +283,10 @@ admit_announcement(struct trust *trust, const struct swim_announcement *a)
 	if (s == HOST_ADMITTED) {
 		keep_announced_admission(trust, &claim);
 		if (announcement_valid(at, meta->p, meta->len)) {
-			if (admission_relies_on_ticket(trust, &claim, s))
+			if (admission_relies_on_ticket(trust, &claim, s)) {
 				ticket_names_remove_holder(trust, &claim, at);
+				(void)uses_learn(trust, &claim);
+			}
 			return true;
 		}
 		news.why = "it has not signed this announcement";

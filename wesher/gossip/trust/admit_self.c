@@ -120,7 +120,7 @@ log_admission_status(const struct trust *trust, enum admission_status s)
 			  "`wesher request` to `wesher admit`"
 			  "\tevent=unadmitted member=%s",
 		    name);
-	else if (s == HOST_NAME_IN_USE && find_record(trust, name) == NULL)
+	else if (s == HOST_NAME_IN_USE && !name_is_reserved(trust, name))
 		log_warnx("this host is not admitted: %s; it waits up to 5 "
 			  "minutes for the name to become "
 			  "free\tevent=unadmitted member=%s",

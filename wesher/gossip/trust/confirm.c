@@ -18,6 +18,7 @@ struct confirmations {
 	struct name_list unconfirmed;
 	struct name_list only_warn; /* these have --admission warn */
 	struct name_list without_admission; /* these never confirm */
+	struct name_list without_uses; /* of 1.2 or earlier */
 };
 
 static void __attribute__((format(printf, 2, 3)))
@@ -62,6 +63,8 @@ count_confirmations(
 		if (member_supports_records(mb) &&
 		    !member_has_caps(mb, META_REQUIRES))
 			name_list_add(&tally->only_warn, mb->name);
+		if (!member_has_caps(mb, META_USES))
+			name_list_add(&tally->without_uses, mb->name);
 		if (!exposed && !member_lacks_current_key(trust, mb)) {
 			tally->confirmed++;
 			continue;
@@ -103,9 +106,11 @@ append_result(const struct record *r, char text[ANSWER_MAX])
 	switch (r->sig.kind) {
 	case RECORD_TICKET:
 	case RECORD_TICKET_END:
-		append(text, "the ticket %s for %s is %s",
+		append(text, "the %s %s for %s is %s", ticket_noun(r),
 		    ticket_id_str(ticket_id(r->subject.signing), id), r->name,
-		    r->sig.kind == RECORD_TICKET ? "valid" : "ended");
+		    r->sig.kind == RECORD_TICKET    ? "valid"
+		    : r->sig.time == CANCELLED_TIME ? "cancelled"
+						    : "ended");
 		break;
 	case RECORD_SUCCESSION:
 		append(text, "the administrator's key is replaced");
@@ -187,6 +192,7 @@ answer_admission(
 	const struct record *r = &w->record;
 	const struct member *mb = find_member(trust, r->name);
 	char text[ANSWER_MAX] = "";
+	struct confirmations tally;
 	struct record claim = {0};
 	bool is_confirmed;
 
@@ -208,6 +214,12 @@ answer_admission(
 		return true;
 	}
 	append_result(r, text);
+	count_confirmations(trust, &tally, false);
+	if (ticket_is_single_use(r))
+		name_list_append(text, ANSWER_MAX,
+		    "these older members may accept it twice, until you run "
+		    "`wesher invite NAME --keep`",
+		    &tally.without_uses);
 	if (!is_confirmed)
 		append(text,
 		    ", but has not joined yet: see `wesher status` there");

@@ -24,7 +24,7 @@ is_removed(const struct trust *trust, enum admission_status s)
 	if (invite_is_pending(trust))
 		return false;
 	if (s == HOST_NAME_IN_USE)
-		return find_record(trust, trust->self->name) != NULL;
+		return name_is_reserved(trust, trust->self->name);
 	return s == HOST_EXPELLED || s == HOST_REPLACED ||
 	       s == HOST_TICKET_ENDED;
 }

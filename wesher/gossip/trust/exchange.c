@@ -35,14 +35,14 @@ exchange_rate_allows(struct trust *trust, int64_t now)
 	return trust->admins.n > 0 && bucket_take(limit, now / US_PER_MS);
 }
 
-/* An exchange covers the record set, the earlier successions and the version 1 expulsions,
- * indexed in that order. */
+/* An exchange covers the record set, the earlier successions, the uses and the version 1
+ * expulsions, indexed in that order. */
 static size_t
 count_records(const struct trust *trust)
 {
 	return trust->mesh->records.n +
 	       record_set_count_successions(&trust->mesh->foreign_records) +
-	       trust->state->expelled.n;
+	       trust->mesh->uses.n + trust->state->expelled.n;
 }
 
 static const struct record *
@@ -55,9 +55,11 @@ record_at(const struct trust *trust, size_t i, struct record *buf)
 
 	if (i < s->n)
 		return s->v[i];
-	if (i < s->n + nearlier)
-		return foreign->v[i - s->n];
-	e = &trust->state->expelled.v[i - s->n - nearlier];
+	if ((i -= s->n) < nearlier)
+		return foreign->v[i];
+	if ((i -= nearlier) < trust->mesh->uses.n)
+		return uses_find(trust, trust->mesh->uses.v[i]->name);
+	e = &trust->state->expelled.v[i - trust->mesh->uses.n];
 	record_from_v1(buf, &e->by, &identity_none, e->name, strlen(e->name));
 	return e->is_foreign ? NULL : buf;
 }
@@ -296,6 +298,12 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 	p->may_read = p->status == HOST_ADMITTED ||
 		      (by_current_key && p->status != HOST_EXPELLED &&
 			  p->status != HOST_TICKET_ENDED);
+	/* The sender is about to get the cluster key. That uses its invitation up, even if
+	 * it never joins. */
+	if (p->status == HOST_ADMITTED) {
+		(void)uses_learn(trust, &p->claim);
+		(void)learn_records(trust, &m->records, uses_learn);
+	}
 	if (!p->may_read || !m->boxed)
 		return;
 	/* Anybody can make such a succession, so only a member may fill their room. */

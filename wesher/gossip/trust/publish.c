@@ -300,8 +300,8 @@ check_ticket_end(struct command_check *c)
 	if (own->kind == RECORD_BY_TICKET &&
 	    own->number == ticket_id(c->r->subject.signing))
 		return refuse(c,
-		    "this host joined with that ticket: end it on a "
-		    "different member, or give --keep");
+		    "this host joined with that invitation or ticket: end it "
+		    "on a different member, or give --keep");
 	return true;
 }
 
@@ -381,7 +381,7 @@ check_signature(struct command_check *c)
 		    r->name[0] != '\0' ? " for " : "", r->name);
 	/* Space beyond RECORDS_MAX is reserved for removals, so refuse new admissions
 	 * and tickets. */
-	if (rival == NULL && m->records.n >= RECORDS_MAX &&
+	if (rival == NULL && m->records.n + m->uses.n >= RECORDS_MAX &&
 	    (r->sig.kind == RECORD_ADMISSION || r->sig.kind == RECORD_TICKET))
 		return refuse(c, "the limit of 16,384 records is reached");
 	if (!record_set_has_room(&m->records, r))
@@ -489,8 +489,12 @@ apply_staged_records(struct command_check *c, int64_t now)
 	struct publish *p = &trust->publish;
 	const struct member_table *t = trust_members(trust);
 	const bool learned = store_staged_records(trust);
+	const struct record *last = &trust->records.last_new;
 	unsigned i;
 
+	if (trust->records.nnew > 0 && !c->restates_records &&
+	    ticket_is_single_use(last))
+		uses_mark_open(trust, last);
 	records_apply_changes(trust, now);
 	self_save(trust->self, SAVE_NOW);
 	if (!learned)

@@ -108,6 +108,8 @@ records_digest(struct trust *trust, const struct member *mb,
 	/* Only the number of successions counts, since two full chains may differ for good. */
 	if (mb != NULL && member_has_caps(mb, META_SUCCESSIONS))
 		digest[0] ^= (uint8_t)successions_count(trust);
+	if (mb != NULL && member_has_caps(mb, META_USES))
+		uses_add_to_digest(trust, digest);
 }
 
 static void
@@ -140,9 +142,10 @@ log_new_record(const struct trust *trust, const struct record *r,
 			  "\tevent=expelled member=%s",
 		    r->name, r->name);
 	else if (r->sig.kind == RECORD_TICKET_END)
-		log_warnx("the administrator has ended the ticket for %s"
+		log_warnx("the administrator has ended the %s for %s"
 			  "\tevent=ticket-ended ticket=%s",
-		    r->name, ticket_id_str(ticket_id(r->subject.signing), id));
+		    ticket_noun(r), r->name,
+		    ticket_id_str(ticket_id(r->subject.signing), id));
 	else if (r->sig.kind == RECORD_ADMISSION && rival != NULL &&
 		 rival->sig.number == r->sig.number &&
 		 !is_same_identity(&rival->subject, &r->subject))

@@ -4,8 +4,8 @@
  * the holder, which is in its table, and to the rival, which announces itself.
  *
  * The holder keeps its name until it has failed or left, and its tunnel is silent. A host
- * dates its own admission, so the order of admissions decides nothing. The holder of a
- * single-use ticket keeps its name for as long as this member remembers it.
+ * dates its own admission, so the order of admissions decides nothing. A host that has used
+ * an invitation for later keeps its name for good: see uses.c.
  *
  * A holder never fails if a rival at its address answers the probes. Such a rival replaces
  * it, but only with a greater serial number, because a member that was offline still
@@ -122,10 +122,14 @@ ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
     const struct swim_announcement *a)
 {
 	const struct member *mb = find_member(trust, claim->name);
+	/* Under 1.2, a host may have used an invitation without leaving a use. */
 	const bool is_single_use = ticket_is_single_use(
 	    find_ticket(trust, claim->sig.number));
 	struct record holder;
 
+	/* admission_status_of() admits no other host under such a name. */
+	if (uses_holder(trust, claim->name) != NULL)
+		return false;
 	if (mb == NULL)
 		return awaits_saved_holder(trust, claim) ||
 		       ((is_single_use || came_after_expiry(trust, claim)) &&
@@ -133,8 +137,6 @@ ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
 	claim_of_member(mb, &holder);
 	if (is_same_identity(&holder.subject, &claim->subject))
 		return false;
-	if (is_single_use && holder.sig.number == claim->sig.number)
-		return true;
 	/* A host that restarts with a new ticket has a new signing key. */
 	if (mb->state == MEMBER_LEFT)
 		return has_live_tunnel(mb) && !has_same_tunnel(&holder, claim);
@@ -246,12 +248,11 @@ ticket_names_recv_own_name(struct trust *trust, struct record *rival,
 	ticket_names_retry_soon(trust);
 }
 
-/* A name that has a record does not become free by waiting. */
 bool
 ticket_names_is_waiting(const struct trust *trust)
 {
 	return trust->admit.logged_status == HOST_NAME_IN_USE &&
-	       find_record(trust, trust->self->name) == NULL;
+	       !name_is_reserved(trust, trust->self->name);
 }
 
 /* The answer goes to admit_recv_status(). */

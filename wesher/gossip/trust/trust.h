@@ -46,12 +46,14 @@ struct known_host {
 	struct record claim;
 	const struct member *member; /* NULL: not in the member table */
 	bool is_self, is_alive;
+	bool is_gone; /* It has left, and had only a ticket for many hosts. */
 	/* The host's release has version 1 signatures, but no records. */
 	bool knows_only_v1;
 	uint32_t caps; /* the META_ capabilities that the host announces */
 };
 
-/* Visit this host, the members, the members of the last run and the failed members. */
+/* Visit this host, the members, the members of the last run, the failed members, and
+ * the other hosts that have used an invitation for later. */
 void admission_each_host(const struct trust *trust,
     void (*visit)(void *arg, const struct known_host *h), void *arg);
 
@@ -356,6 +358,8 @@ struct records {
 
 	bool has_basis; /* `basis` caches the result of records_basis() */
 	struct key_basis basis;
+	/* The last use by a host other than the holder, which a member has seen first. */
+	struct record second_use;
 };
 
 enum learn_result {
@@ -453,6 +457,13 @@ struct ticket_names {
 	bool may_have_lost_name; /* a rival has announced this host's name */
 	uint32_t rival_serial; /* this host must sign a greater one; 0: none */
 };
+
+/* uses.c: these ignore the uses of invitations that are revoked. */
+
+/* Returns the use of the name's invitation for later, its open mark, or NULL. */
+const struct record *uses_find(const struct trust *trust, const char *name);
+/* Returns the admission of the host that has the name by such a use, or NULL. */
+const struct record *uses_holder(const struct trust *trust, const char *name);
 
 /* v1_expulsions.c */
 

@@ -34,6 +34,14 @@ find_ticket(const struct trust *trust, uint64_t id)
 	return record_set_ticket(&trust->mesh->records, id);
 }
 
+/* Does a record or a used invitation reserve the name? It does not become free by waiting. */
+static inline bool
+name_is_reserved(const struct trust *trust, const char *name)
+{
+	return find_record(trust, name) != NULL ||
+	       uses_holder(trust, name) != NULL;
+}
+
 /* Returns the time of the name's version 1 expulsion, or 0 if there is none. */
 static inline uint32_t
 v1_expulsion_time(const struct trust *trust, const char *name)
@@ -297,6 +305,15 @@ bool ticket_names_is_waiting(const struct trust *trust);
 /* Start the timer. While this host's name is in use, it keeps asking. */
 void ticket_names_retry_soon(struct trust *trust);
 void ticket_names_tick(struct trust *trust, int64_t now);
+
+/* uses.c */
+
+/* Verify and store a use or an open mark, as records_learn() does for other records. */
+enum learn_result uses_learn(struct trust *trust, const struct record *r);
+/* The administrator has just made this invitation for later. */
+void uses_mark_open(struct trust *trust, const struct record *ticket);
+void uses_add_to_digest(
+    const struct trust *trust, uint8_t digest[RECORDS_DIGEST_LEN]);
 
 /* v1_expulsions.c */
 

@@ -263,11 +263,35 @@ const char *ticket_id_str(uint64_t id, char text[TICKET_ID_TEXT]);
 /* A ticket with this time in place of a date is an invitation for one host. No other field
  * can carry that mark, because older members rebuild a record to verify it. */
 #define SINGLE_USE_TIME 1
+/* The end of such an invitation has one of these times, which tell whether it was used. */
+#define CANCELLED_TIME	     1
+#define ENDED_AFTER_USE_TIME 2
 
 static inline bool
 ticket_is_single_use(const struct record *r)
 {
 	return r->sig.kind == RECORD_TICKET && r->sig.time == SINGLE_USE_TIME;
+}
+
+/* Is this RECORD_TICKET or RECORD_TICKET_END about an invitation for later? */
+static inline bool
+ticket_is_invitation(const struct record *r)
+{
+	return r->sig.time == SINGLE_USE_TIME ||
+	       r->sig.time == ENDED_AFTER_USE_TIME;
+}
+
+static inline const char *
+ticket_noun(const struct record *r)
+{
+	return ticket_is_invitation(r) ? "invitation" : "ticket";
+}
+
+/* Does this RECORD_BY_TICKET only say that no host has used the invitation yet? */
+static inline bool
+use_is_open_mark(const struct record *r)
+{
+	return check_is_zero(&r->subject, sizeof(r->subject));
 }
 
 #endif

@@ -19,8 +19,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_JOIN_FAILED] = {.name = "join_failed", .remedy =
 	"Run `wesher check` with that host, and read the log there."},
     [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
-	"Unless that host is dead, run `wesher down`, and `wesher up` with a different "
-	"--hostname or a new invitation."},
+	"Unless the other host is dead, run `wesher down` on the wrong one, and `wesher up` with a "
+	"new invitation. A host that was not invited by name can take a different --hostname."},
     [PROBLEM_GAVE_UP] = {.name = "gave_up", .remedy =
 	"Stop the other host and run `wesher reload` here, or rename this host.",
 	.is_permanent = true},
@@ -43,7 +43,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Sign that name with `wesher invite NAME --keep`, or end the ticket.",
 	.warns = true},
     [PROBLEM_NAME_SHARED] = {.name = "name_shared", .remedy =
-	"Run `wesher down` on one of the two. `wesher status --json` there shows its key.",
+	"`wesher status --verbose` on a host shows its key. If this member has the right one, run "
+	"`wesher invite NAME --keep`. Otherwise run `wesher expel NAME`, and invite the right host again.",
 	.warns = true},
     [PROBLEM_NOT_ADMITTED] = {.name = "not_admitted", .remedy =
 	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",

@@ -22,6 +22,7 @@ membership_free(struct membership *m)
 {
 	record_set_free(&m->records);
 	record_set_free(&m->foreign_records);
+	record_set_free(&m->uses);
 	sodium_memzero(m, sizeof(*m));
 }
 
@@ -52,7 +53,7 @@ membership_enrolment_key(
 }
 
 static void
-get_records(const json_t *list, struct record_set *s)
+get_records(const json_t *list, enum record_kind last, struct record_set *s)
 {
 	struct record r;
 	size_t i;
@@ -60,7 +61,7 @@ get_records(const json_t *list, struct record_set *s)
 	for (i = 0; i < json_array_size(list); i++)
 		if (record_parse(
 			json_string_value(json_array_get(list, i)), &r) &&
-		    r.sig.kind != RECORD_NONE && r.sig.kind <= RECORD_UPGRADE &&
+		    r.sig.kind != RECORD_NONE && r.sig.kind <= last &&
 		    record_set_put(s, &r) == -1)
 			state_alloc_failed |= record_set_has_room(s, &r);
 }
@@ -77,8 +78,10 @@ membership_from_json(const json_t *j, struct membership *m)
 	if (!record_parse(
 		json_string_value(json_object_get(j, "Own")), &m->own))
 		memset(&m->own, 0, sizeof(m->own));
-	get_records(json_object_get(j, "Records"), &m->records);
-	get_records(json_object_get(j, "Aside"), &m->foreign_records);
+	get_records(json_object_get(j, "Records"), RECORD_UPGRADE, &m->records);
+	get_records(
+	    json_object_get(j, "Aside"), RECORD_UPGRADE, &m->foreign_records);
+	get_records(json_object_get(j, "Uses"), RECORD_BY_TICKET, &m->uses);
 }
 
 static json_t *
@@ -106,10 +109,10 @@ membership_to_json(const struct membership *m)
 {
 	if (check_is_zero(m->id, MESH_ID_LEN))
 		return NULL;
-	return json_pack("{s:o, s:b, s:o, s:b, s:b, s:o*, s:o*, s:o*}", "Id",
-	    state_put_bytes(m->id, MESH_ID_LEN), "Fixed", m->has_id, "Pass",
-	    state_put_bytes(m->pass, MESH_PASS_LEN), "OldFormatEnded",
+	return json_pack("{s:o, s:b, s:o, s:b, s:b, s:o*, s:o*, s:o*, s:o*}",
+	    "Id", state_put_bytes(m->id, MESH_ID_LEN), "Fixed", m->has_id,
+	    "Pass", state_put_bytes(m->pass, MESH_PASS_LEN), "OldFormatEnded",
 	    m->v1_ended, "NeedsKey", m->needs_key, "Own", put_record(&m->own),
 	    "Records", put_records(&m->records), "Aside",
-	    put_records(&m->foreign_records));
+	    put_records(&m->foreign_records), "Uses", put_records(&m->uses));
 }

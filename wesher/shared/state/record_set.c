@@ -92,7 +92,8 @@ record_set_same_slot(const struct record_set *s, const struct record *r)
 bool
 record_supersedes(const struct record *r, const struct record *rival)
 {
-	if (rival == NULL)
+	/* trust/uses.c alone decides between the uses of invitations. */
+	if (rival == NULL || r->sig.kind == RECORD_BY_TICKET)
 		return true;
 	/* The first replacement of an administrator's key is final. Otherwise the
 	 * retired key could undo it. */

@@ -159,6 +159,9 @@ struct membership {
 	 * a start with a mistyped option must not lose them, and other hosts need the
 	 * successions among them. */
 	struct record_set foreign_records;
+	/* By name, the first RECORD_BY_TICKET that an invitation for later has signed:
+	 * see trust/uses.c. */
+	struct record_set uses;
 };
 
 /* Derive the mesh secret (m->pass) and the mesh id from this cluster key. */

@@ -319,11 +319,17 @@ static void
 a_later_invitation_ends_only_its_predecessor(void **state)
 {
 	const struct test_key key = key_of(OTHER);
+	const struct record mark = {.name = "db",
+	    .sig = {.kind = RECORD_BY_TICKET,
+		.number = ticket_id(key_of(TICKET).pub)}};
 
 	(void)state;
 	lists_single_use_ticket("db");
 	lists_single_use_ticket("web");
 	lists(record_by(ADMIN, RECORD_TICKET, "db", THIEF, 5000));
+	/* Without the open mark, a host may have used it. */
+	assert_int_equal(plan_single_use_ticket(&p, "db", 60, key.pub), -1);
+	assert_true(snapshot_add(snapshot, &mark, false, false));
 	assert_int_equal(plan_single_use_ticket(&p, "db", 60, key.pub), 0);
 	assert_int_equal(p.nrecords, 2);
 	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);

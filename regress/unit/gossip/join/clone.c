@@ -14,13 +14,7 @@ setup_web(void **state)
 static void
 start_clone(void)
 {
-	const struct host *web = cluster_node(c, WEB)->host;
-	struct host *copy = cluster_node(c, NAMESAKE)->host;
-
-	assert_non_null(copy->text = strndup(web->text, web->textlen));
-	copy->textlen = web->textlen;
-	copy->conf.invitation = web->conf.invitation;
-	memcpy(copy->pubkey, web->pubkey, WG_KEY_LEN);
+	host_copy_disk(c, WEB, NAMESAKE);
 	start_member(c, NAMESAKE);
 }
 
@@ -81,8 +75,62 @@ a_host_that_has_moved_is_back_promptly(void **state)
 	host_power_off(c, WEB);
 	host_move(c, WEB);
 	start_member(c, WEB);
-	run_for(c, 3 * SEC / 2);
+	run_for(c, 5 * SEC / 2);
 	assert_listed_at(WEB);
+	run_for(c, 20 * SEC);
+	assert_false(host_has_problem(c, WEB, "name_conflict"));
+}
+
+static void
+start_clone_and_then_original(void)
+{
+	host_power_off(c, WEB);
+	start_clone();
+	run_for(c, 30 * SEC);
+	assert_listed_at(NAMESAKE);
+	assert_false(host_has_problem(c, NAMESAKE, "name_conflict"));
+	start_member(c, WEB);
+	run_for(c, 120 * SEC);
+	assert_listed_at(WEB);
+}
+
+static void
+a_clone_that_booted_first_is_reported_while_both_run(void **state)
+{
+	(void)state;
+	start_clone_and_then_original();
+	assert_true(host_has_problem(c, WEB, "name_conflict"));
+	assert_true(host_has_problem(c, NAMESAKE, "name_conflict"));
+	host_power_off(c, NAMESAKE);
+	run_for(c, 70 * SEC);
+	assert_listed_at(WEB);
+	assert_false(host_has_problem(c, WEB, "name_conflict"));
+}
+
+static void
+the_members_turn_to_whichever_of_the_two_is_left(void **state)
+{
+	(void)state;
+	start_clone_and_then_original();
+	host_power_off(c, WEB);
+	run_for(c, 30 * SEC);
+	assert_listed_at(NAMESAKE);
+}
+
+/* The original has signed ahead of the clock of the machine that gets its backup. */
+static void
+a_restored_host_outbids_its_last_announcement(void **state)
+{
+	(void)state;
+	host_copy_disk(c, WEB, NAMESAKE);
+	crash_member(c, WEB);
+	host_clock(c, WEB, 3600);
+	start_member(c, WEB);
+	run_for(c, 10 * SEC);
+	host_power_off(c, WEB);
+	start_member(c, NAMESAKE);
+	run_for(c, 30 * SEC);
+	assert_listed_at(NAMESAKE);
 }
 
 int
@@ -93,6 +141,9 @@ main(void)
 	    T(a_clone_waits_while_its_original_runs),
 	    T(a_forgotten_clone_does_not_take_over),
 	    T(a_host_that_has_moved_is_back_promptly),
+	    T(a_clone_that_booted_first_is_reported_while_both_run),
+	    T(the_members_turn_to_whichever_of_the_two_is_left),
+	    T(a_restored_host_outbids_its_last_announcement),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

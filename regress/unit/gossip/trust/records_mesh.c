@@ -46,7 +46,7 @@ an_expired_ticket_takes_only_former_members(void **state)
 	run_for(c, 700 * SEC);
 	joins_by_ticket(LATE);
 	assert_false(host_has_cluster_key(c, LATE));
-	assert_non_null(strstr(warnings[LATE], "its ticket has expired"));
+	assert_non_null(strstr(warnings[LATE], "ticket has expired"));
 	host_clock(c, 0, 1000 - host_wall(cluster_node(c, 0)));
 	run_for(c, 120 * SEC);
 	assert_false(host_has_cluster_key(c, LATE));
