@@ -313,7 +313,9 @@ has_copy(struct history *h, unsigned i)
 		if (k != i && history_runs(h, k) &&
 		    host_records_digest(h->c, k) ==
 			host_records_digest(h->c, i) &&
-		    (h->rules_version == 0 || history_has_rules(h, k)))
+		    (h->rules_version == 0 ||
+			(history_has_rules(h, k) &&
+			    host_rules_are_current(h->c, k))))
 			return true;
 	return false;
 }
@@ -358,14 +360,20 @@ history_destroy(struct history *h, unsigned i)
 	host_reinstall(h->c, i);
 }
 
+static bool
+may_destroy(struct history *h, unsigned i)
+{
+	return !h->host[i].has_run_command ||
+	       (history_runs(h, i) && has_copy(h, i));
+}
+
 /* The new host starts before or after the old one has failed, at its address or not. */
 static void
 rebuild(struct history *h, unsigned i)
 {
 	static const int64_t pauses[] = {SEC, 10 * SEC, 45 * SEC, 150 * SEC};
 
-	if (h->host[i].has_run_command &&
-	    !(history_runs(h, i) && has_copy(h, i)))
+	if (!may_destroy(h, i))
 		return;
 	history_note(h, "%u is destroyed", i);
 	if (h->namesake_of == (int)i) {
@@ -575,7 +583,8 @@ destroy_one_claimant(struct history *h)
 				    x->last.kind == RECORD_NONE;
 	unsigned i = HISTORY_NAMESAKE;
 
-	if (is_ticket_name && pick(h, 2) == 0) {
+	if (is_ticket_name && pick(h, 2) == 0 &&
+	    may_destroy(h, (unsigned)h->namesake_of)) {
 		h->gone = h->namesake_of;
 		i = (unsigned)h->gone;
 	}
