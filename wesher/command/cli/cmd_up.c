@@ -113,6 +113,10 @@ add_implied_edits(
 		edits->value[O_CLUSTER_KEY] = edits->value[O_CLUSTER_KEY_FILE] =
 		    edits->value[O_INVITATION_FILE] = "";
 	if (o->invitation_file != NULL) {
+		/* A diskless host needs that file at each boot. */
+		if (value_eq(sources_value(s, O_INVITATION_FILE),
+			o->invitation_file))
+			edits->value[O_INVITATION_FILE] = NULL;
 		drop_contradicted(ch, edits, O_HOSTNAME);
 		drop_contradicted(ch, edits, O_ADMIN_KEY);
 	}
@@ -231,21 +235,27 @@ finish_new_mesh(struct change *ch)
 }
 
 static void
+warn_if_in_memory(const char *dir)
+{
+	struct statfs fs;
+
+	if (statfs(dir, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
+		log_warnx(
+		    "%s is in memory, so a reboot loses this host's keys", dir);
+}
+
+static void
 prepare_for_lost_state(const struct conf *c, bool has_admission)
 {
-	static const char text[] = "# This host is in a mesh: see wesher(8).\n";
+	/* Without bytes the file is removed. */
 	const struct config_file f = {
 	    .path = config_path(c->interface, MEMBER_SUFFIX),
-	    .bytes = has_admission ? text : NULL,
-	    .len = sizeof(text) - 1};
-	struct statfs fs;
+	    .bytes = has_admission ? "" : NULL};
 
 	if (config_why_read_only(&f) == NULL)
 		(void)config_write(&f, "");
-	if (statfs(STATE_DIR, &fs) == 0 &&
-	    (fs.f_type == TMPFS_MAGIC || (uint32_t)fs.f_type == RAMFS_MAGIC))
-		log_warnx(STATE_DIR " is in memory, so a reboot takes this "
-				    "host out of the mesh: see install.md");
+	warn_if_in_memory(STATE_DIR);
+	warn_if_in_memory(PRIV_DIR);
 }
 
 static int

@@ -37,10 +37,12 @@ check_state_is_kept(const struct conf *c, const struct options *o)
 	if (c->init || c->nkeys > 0 || c->invitation.is_set ||
 	    access(file, F_OK) == -1)
 		return 0;
-	if (saved_state_inspect(c, o, sizeof(*o)) & SAVED_EXISTS)
+	if ((saved_state_inspect(c, o, sizeof(*o)) & SAVED_EXISTS) &&
+	    access(pool_printf(PRIV_DIR "/%s.key", c->interface), F_OK) == 0)
 		return 0;
 	log_errorx("this host was in a mesh, but its state in " STATE_DIR
-		   " is lost: keep that on a disk, and restore it or give "
+		   " or " PRIV_DIR
+		   " is lost: keep both on a disk, and restore them or give "
 		   "`wesher up` a new invitation; for a new mesh, remove %s",
 	    file);
 	return -1;
