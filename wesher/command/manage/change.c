@@ -259,10 +259,10 @@ changes_fixed(
 static bool
 could_cut_off(enum opt_id id, unsigned saved, unsigned health)
 {
-	if (id == O_HOSTNAME && (health & HEALTH_STUCK))
+	if (id == O_HOSTNAME && (health & HEALTH_REFUSED))
 		return false;
 	return (saved & SAVED_HAS_MEMBERS) ||
-	       (health & ~HEALTH_STUCK) != HEALTH_ANSWERS;
+	       (health & ~HEALTH_REFUSED) != HEALTH_ANSWERS;
 }
 
 static int
@@ -279,9 +279,9 @@ refuse_fixed(const struct change *ch, enum opt_id id)
 		    next);
 	else if (id == O_HOSTNAME && !ch->options.given[id] && was != NULL)
 		log_errorx(
-		    "a restart would rename this member from %s to %s; keep "
-		    "its name with "
-		    "`wesher set --hostname %s`, or run `wesher down` first",
+		    "a restart would rename this member from %s to %s; on a "
+		    "copy of a disk run `wesher down` first, and otherwise "
+		    "keep the name with `wesher set --hostname %s`",
 		    was, next, was);
 	else if (id == O_HOSTNAME)
 		log_errorx("--hostname: under a new name this host is a new "
@@ -313,7 +313,7 @@ check_secret(struct change *ch, unsigned saved, unsigned health)
 				     ch->options.is_clone;
 	const bool has_members =
 	    (health & HEALTH_JOINED) ||
-	    ((saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_STUCK));
+	    ((saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_REFUSED));
 
 	if (c->nkeys == 0 && !c->invitation.is_set)
 		return 0;

@@ -95,19 +95,24 @@ prevents_join(const json_t *problem)
 	return finding_code(problem) <= PROBLEM_LAST_OF_JOIN;
 }
 
-static bool
-are_all_permanent(const json_t *problems)
+/* Returns HEALTH_STUCK, HEALTH_NAME_TAKEN or 0 for a host that has not joined. */
+static unsigned
+judge_problems(const json_t *problems)
 {
+	unsigned health = 0;
+	bool may_pass = false;
 	const json_t *p;
-	size_t i, n = 0;
+	size_t i;
 
 	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
-		if (prevents_join(p) &&
-		    !problem_kinds[finding_code(p)].is_permanent)
-			return false;
-		n += prevents_join(p);
+		if (finding_code(p) == PROBLEM_NAME_CONFLICT)
+			return HEALTH_NAME_TAKEN;
+		if (!prevents_join(p))
+			continue;
+		health = HEALTH_STUCK;
+		may_pass |= !problem_kinds[finding_code(p)].is_permanent;
 	}
-	return n > 0;
+	return may_pass ? 0 : health;
 }
 
 static long long
@@ -127,9 +132,7 @@ read_health(const struct query *q, const json_t *status)
 		return HEALTH_ANSWERS | HEALTH_ALONE;
 	if (strcmp(join, "joined") != 0)
 		return HEALTH_ANSWERS |
-		       (are_all_permanent(json_object_get(status, "problems"))
-			       ? HEALTH_STUCK
-			       : 0);
+		       judge_problems(json_object_get(status, "problems"));
 	return HEALTH_ANSWERS | HEALTH_JOINED |
 	       (any_member_pings(&q->echo, status) ? HEALTH_PINGS : 0);
 }
@@ -138,20 +141,6 @@ unsigned
 health_get(struct change *ch)
 {
 	return ask((struct query){.change = ch, .read = read_health});
-}
-
-static unsigned
-has_name_conflict(const struct query *q, const json_t *status)
-{
-	const json_t *problems = json_object_get(status, "problems");
-	size_t i;
-
-	(void)q;
-	for (i = 0; i < json_array_size(problems); i++)
-		if (finding_code(json_array_get(problems, i)) ==
-		    PROBLEM_NAME_CONFLICT)
-			return 1;
-	return 0;
 }
 
 /* A ticket takes the name of a destroyed host, but that host has to fail first. So with
@@ -168,9 +157,7 @@ poll_health(
 		health = health_get(ch);
 		if (!(health & HEALTH_STUCK))
 			hopeful_at = clock_now();
-		if (may_await_name && health == HEALTH_ANSWERS &&
-		    ask((struct query){
-			.change = ch, .read = has_name_conflict})) {
+		if (may_await_name && (health & HEALTH_NAME_TAKEN)) {
 			log_warnx("a different host has this name; waiting in "
 				  "case it was destroyed");
 			seconds += NAME_WAIT;

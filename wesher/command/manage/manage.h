@@ -150,11 +150,13 @@ int restart_to_leave(const struct conf *c);
 
 /* health.c */
 
-#define HEALTH_ANSWERS 0x01 /* The daemon answers. */
-#define HEALTH_JOINED  0x02
-#define HEALTH_ALONE   0x04 /* It knows nobody to join. */
-#define HEALTH_PINGS   0x08 /* A member answers through its tunnel. */
-#define HEALTH_STUCK   0x10 /* It has problems, and waiting helps with none. */
+#define HEALTH_ANSWERS	  0x01 /* The daemon answers. */
+#define HEALTH_JOINED	  0x02
+#define HEALTH_ALONE	  0x04 /* It knows nobody to join. */
+#define HEALTH_PINGS	  0x08 /* A member answers through its tunnel. */
+#define HEALTH_STUCK	  0x10 /* It has problems, and waiting helps with none. */
+#define HEALTH_NAME_TAKEN 0x20 /* A different host has its name. */
+#define HEALTH_REFUSED	  (HEALTH_STUCK | HEALTH_NAME_TAKEN)
 
 /* Returns these bits about the running daemon. */
 unsigned health_get(struct change *ch);
