@@ -92,28 +92,6 @@ clone_recv_announcement(
 		c->check_at = now + PING_INTERVAL;
 }
 
-static bool
-has_answered_within(const struct join *join, int64_t time)
-{
-	const struct name_conflict *c = name_conflict_find(join, NULL);
-
-	return c != NULL && join->self->now - c->last_at < time &&
-	       ipaddr_eq(&c->at.ip, &join->clone.copy.ip);
-}
-
-/* An earlier run may have signed ahead of the clock, but only a copy does so again. */
-static void
-sign_after_copy(struct join *join, int64_t now)
-{
-	struct clone_check *c = &join->clone;
-
-	if (now < c->signed_until)
-		c->contested_until = now + SILENCE_TIMEOUT;
-	c->signed_until = now + 2 * SILENCE_TIMEOUT;
-	self_announce_after(join->self, c->serial);
-	c->serial = 0;
-}
-
 void
 clone_check_tick(struct join *join, int64_t now)
 {
@@ -121,15 +99,26 @@ clone_check_tick(struct join *join, int64_t now)
 
 	if (now < c->check_at)
 		return;
-	if (c->serial != 0 && !has_answered_within(join, 2 * PING_INTERVAL))
-		sign_after_copy(join, now);
-	if (has_answered_within(join, SILENCE_TIMEOUT)) {
+	/* Only a host that waits has to bridge a reboot of the other one. */
+	if (swim_own_name_has_answered(join->self->swim, &c->copy))
+		c->answers_until =
+		    now + (c->is_waiting ? SILENCE_TIMEOUT : 2 * PING_INTERVAL);
+	if (now < c->answers_until) {
 		ping_copy(join, now, PING_INTERVAL);
 		return;
 	}
 	c->check_at = NEVER;
 	c->is_waiting = false;
+	name_conflict_forget(join, NULL);
 	self_save(join->self, SAVE_SOON);
+	if (c->serial == 0)
+		return;
+	/* An earlier run may have signed ahead of the clock, but only a copy does so again. */
+	if (now < c->signed_until)
+		c->contested_until = now + SILENCE_TIMEOUT;
+	c->signed_until = now + 2 * SILENCE_TIMEOUT;
+	self_announce_after(join->self, c->serial);
+	c->serial = 0;
 }
 
 bool
@@ -138,7 +127,7 @@ clone_report_problem(const struct join *join, struct problems *list)
 	const struct clone_check *c = &join->clone;
 	char at[IPADDR_STRLEN];
 
-	if (!has_answered_within(join, SILENCE_TIMEOUT) &&
+	if (join->self->now >= c->answers_until &&
 	    join->self->now >= c->contested_until)
 		return false;
 	problem_report(list, PROBLEM_NAME_CONFLICT, join->self->name,

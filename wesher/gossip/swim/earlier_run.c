@@ -65,6 +65,12 @@ swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at,
 		duplicate_name_send_ping(s, via, at, seqno);
 }
 
+bool
+swim_own_name_has_answered(const struct swim *s, const struct ipport *at)
+{
+	return s->earlier.taken && ipport_cmp(&s->earlier.at, at) == 0;
+}
+
 static bool
 may_be_own(struct swim *s, const struct ipport *at, uint32_t inc,
     const struct slice *meta, const struct via *v)

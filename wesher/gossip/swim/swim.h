@@ -460,6 +460,8 @@ void swim_path_lost(struct swim *s, const struct member *m);
  * SWIM_EV_SELF_CONFLICT. Unless `via` is NULL, the member there is asked to send the ping. */
 void swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at,
     const struct ipport *via);
+/* Has a different host answered the last such ping to that address? */
+bool swim_own_name_has_answered(const struct swim *s, const struct ipport *at);
 /* Start a push/pull with a random member at the next tick. */
 void swim_exchange(struct swim *s, int64_t now);
 /* Start a push/pull with m immediately. */

@@ -102,8 +102,9 @@ a_clone_that_booted_first_is_reported_while_both_run(void **state)
 	assert_true(host_has_problem(c, WEB, "name_conflict"));
 	assert_true(host_has_problem(c, NAMESAKE, "name_conflict"));
 	host_power_off(c, NAMESAKE);
-	run_for(c, 70 * SEC);
+	run_for(c, 20 * SEC);
 	assert_listed_at(WEB);
+	assert_null(name_conflict_find(&mesh_of(WEB)->join, NULL));
 	assert_false(host_has_problem(c, WEB, "name_conflict"));
 }
 
