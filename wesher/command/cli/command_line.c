@@ -382,7 +382,7 @@ check_combinations(struct parser *p)
 		return fail(p,
 		    "--keep can only be used with a NAME, or to end a ticket");
 	if (o->cancel && o->operand == NULL)
-		return fail(p, "--cancel can only be used with a NAME");
+		return fail(p, "--cancel needs a NAME; see wesher help expel");
 	if (o->operand != NULL &&
 	    o->keep + o->replace + o->cancel + o->given[O_EXPIRES] > 1)
 		return fail(p, "give only one of --cancel, --expires, --keep "

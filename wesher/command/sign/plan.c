@@ -327,7 +327,8 @@ plan_cancel_invitations(struct signing_plan *p, const char *name, bool is_asked)
 	if (!is_asked || p->nrecords > 0)
 		return 0;
 	log_errorx(
-	    "%s has no open invitation; `wesher expel` removes a member", name);
+	    "no open invitation is for the name %s; see `wesher members`",
+	    name);
 	return -1;
 }
 
@@ -494,8 +495,8 @@ plan_single_use_ticket(struct signing_plan *p, const char *name,
 
 	if (is_or_was_member(p, name)) {
 		log_errorx(
-		    "--expires: a member has or had the name %s; choose a "
-		    "different one, or invite it without --expires",
+		    "--expires: %s is or was a member, or is expelled; choose "
+		    "a different name, or invite it without --expires",
 		    escape_name(name, buf));
 		return -1;
 	}

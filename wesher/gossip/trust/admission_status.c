@@ -204,8 +204,8 @@ admission_status_reason(enum admission_status s)
 		"the administrator has ended its ticket or invitation",
 	    [HOST_TICKET_EXPIRED] =
 		"its invitation or ticket has expired, or a clock is wrong",
-	    [HOST_NAME_IN_USE] = "its name is in use, or a different host has "
-				 "used its invitation",
+	    [HOST_NAME_IN_USE] =
+		"its name is in use, or another host has used its invitation",
 	    [HOST_HAS_V1_SIGNATURE] =
 		"its admission has the old format, which this mesh has ended",
 	    [HOST_OF_OTHER_MESH] = "it has the records of a different mesh"};

@@ -298,12 +298,12 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 	p->may_read = p->status == HOST_ADMITTED ||
 		      (by_current_key && p->status != HOST_EXPELLED &&
 			  p->status != HOST_TICKET_ENDED);
-	/* The sender is about to get the cluster key. That uses its invitation up, even if
-	 * it never joins. */
-	if (p->status == HOST_ADMITTED) {
+	/* A sender that gets the cluster key has used its invitation, even if it never joins.
+	 * A refused one that was a member shows a second use. */
+	if (p->status == HOST_ADMITTED || sender_was_member(trust, m))
 		(void)uses_learn(trust, &p->claim);
+	if (p->status == HOST_ADMITTED)
 		(void)learn_records(trust, &m->records, uses_learn);
-	}
 	if (!p->may_read || !m->boxed)
 		return;
 	/* Anybody can make such a succession, so only a member may fill their room. */

@@ -19,8 +19,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_JOIN_FAILED] = {.name = "join_failed", .remedy =
 	"Run `wesher check` with that host, and read the log there."},
     [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
-	"Unless the other host is dead, run `wesher down` on the wrong one, and `wesher up` with a "
-	"new invitation. A host that was not invited by name can take a different --hostname."},
+	"Run `wesher down` on the wrong host, and `wesher up` with a new invitation or --hostname. An "
+	"invited or admitted host keeps its name when it is gone: replace it with `wesher invite NAME`."},
     [PROBLEM_GAVE_UP] = {.name = "gave_up", .remedy =
 	"Stop the other host and run `wesher reload` here, or rename this host.",
 	.is_permanent = true},

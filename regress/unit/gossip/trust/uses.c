@@ -252,6 +252,24 @@ two_uses_are_reported_while_both_hosts_are_off(void **state)
 }
 
 static void
+a_member_from_a_backup_reports_the_host_that_it_has_forgotten(void **state)
+{
+	(void)state;
+	crash_member(c, DB);
+	host_snapshot(c, DB);
+	start_member(c, DB);
+	uses_line(WEB, DB);
+	restart_alone(DB);
+	crash_member(c, DB);
+	host_restore(c, DB);
+	start_member(c, DB);
+	uses_line(NAMESAKE, DB);
+	start_member(c, WEB);
+	run_for(c, 30 * SEC);
+	assert_true(host_has_problem(c, DB, "name_shared"));
+}
+
+static void
 a_use_needs_the_signature_of_the_invitation(void **state)
 {
 	struct record r;
@@ -283,6 +301,7 @@ main(void)
 	    T(an_unknown_use_is_cancelled_only_on_request),
 	    T(an_unknown_use_becomes_known_when_the_host_returns),
 	    T(two_uses_are_reported_while_both_hosts_are_off),
+	    T(a_member_from_a_backup_reports_the_host_that_it_has_forgotten),
 	    T(a_use_needs_the_signature_of_the_invitation),
 	};
 
