@@ -300,7 +300,7 @@ check_ticket_end(struct command_check *c)
 	if (own->kind == RECORD_BY_TICKET &&
 	    own->number == ticket_id(c->r->subject.signing))
 		return refuse(c,
-		    "this host joined with that invitation or ticket: end it "
+		    "this host joined with that ticket or invitation: end it "
 		    "on a different member, or give --keep");
 	return true;
 }
