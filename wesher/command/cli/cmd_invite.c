@@ -77,20 +77,19 @@ make_ticket(struct session *s, struct conf *t)
 }
 
 static int
-keep_or_cancel(struct session *s)
+keep_or_cancel(struct session *s, const char *name)
 {
 	int ret;
 
 	if ((ret = session_load_snapshot(s, NULL)) != 0)
 		return ret;
-	if ((s->o->keep ? plan_keep_host(&s->plan, s->o->operand)
-			: plan_cancel_invitations(
-			      &s->plan, s->o->operand, true)) == -1)
+	if ((s->o->keep ? plan_keep_host(&s->plan, name)
+			: plan_cancel_invitations(&s->plan, name, true)) == -1)
 		return 1;
 	plan_show(&s->plan, stderr);
 	if ((ret = session_publish(s, stderr)) == 0 && s->o->keep &&
 	    s->plan.nrecords > 1)
-		fprintf(stderr, "%s is admitted in its place\n", s->o->operand);
+		fprintf(stderr, "%s is admitted in its place\n", name);
 	return ret;
 }
 
@@ -214,7 +213,7 @@ invite_main(struct conf *c, const struct options *o)
 	    (!o->keep && !o->cancel && session_unlock(&s) != 0))
 		ret = 1;
 	else if (o->keep || o->cancel)
-		ret = keep_or_cancel(&s);
+		ret = keep_or_cancel(&s, o->operand);
 	else if ((ret = prepare_invitation(&s, c,
 		      o->operand != NULL ? o->operand : s.host.name, &token)) ==
 		 0)

@@ -240,8 +240,7 @@ warn_if_in_memory(const char *dir)
 	struct statfs fs;
 
 	if (statfs(dir, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
-		log_warnx(
-		    "%s is in memory, so a reboot loses this host's keys", dir);
+		log_warnx("%s is in memory, so a reboot loses the keys", dir);
 }
 
 static void

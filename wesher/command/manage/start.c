@@ -40,11 +40,10 @@ check_state_is_kept(const struct conf *c, const struct options *o)
 	if ((saved_state_inspect(c, o, sizeof(*o)) & SAVED_EXISTS) &&
 	    access(pool_printf(PRIV_DIR "/%s.key", c->interface), F_OK) == 0)
 		return 0;
-	log_errorx("this host was in a mesh, but its state in " STATE_DIR
-		   " or " PRIV_DIR
-		   " is lost: keep both on a disk, and restore them or give "
+	log_errorx("this host was in a mesh, but its state in %s or %s is "
+		   "lost: keep both on a disk, and restore them or give "
 		   "`wesher up` a new invitation; for a new mesh, remove %s",
-	    file);
+	    STATE_DIR, PRIV_DIR, file);
 	return -1;
 }
 

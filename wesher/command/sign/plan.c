@@ -326,9 +326,7 @@ plan_cancel_invitations(struct signing_plan *p, const char *name, bool is_asked)
 	}
 	if (!is_asked || p->nrecords > 0)
 		return 0;
-	log_errorx(
-	    "no open invitation is for the name %s; see `wesher members`",
-	    name);
+	log_errorx("%s has no open invitation; see `wesher members`", name);
 	return -1;
 }
 

@@ -29,20 +29,19 @@ static void
 ping_copy(struct join *join, int64_t now, int64_t wait)
 {
 	const struct state *s = join->state;
-	const struct ipport *at = &join->clone.copy;
-	struct ipport via;
+	struct ipport via, copy = join->clone.copy;
 	size_t i, n = 0;
 
 	join->clone.check_at = now + wait;
 	if (!is_copy_behind_nat(join)) {
-		swim_ping_own_name(join->self->swim, now, at, NULL);
+		swim_ping_own_name(join->self->swim, now, &copy, NULL);
 		return;
 	}
 	for (i = 0; i < s->nnodes && n < PING_HELPERS_MAX; i++) {
 		via = reconnect_addr(join, &s->nodes[i]);
 		if (reconnect_is_behind_nat_at(join, &via))
 			continue;
-		swim_ping_own_name(join->self->swim, now, at, &via);
+		swim_ping_own_name(join->self->swim, now, &copy, &via);
 		n++;
 	}
 }

@@ -51,11 +51,10 @@ swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at,
     const struct ipport *via)
 {
 	struct member other = *s->self;
-	uint32_t seqno = s->earlier.seqno;
+	const bool is_again = ipport_cmp(&s->earlier.at, at) == 0;
+	uint32_t seqno = is_again ? s->earlier.seqno : s->ops->random(s->arg);
 
 	swim_set_now(s, now);
-	if (ipport_cmp(&s->earlier.at, at) != 0)
-		seqno = s->ops->random(s->arg);
 	s->earlier = (struct earlier_run){
 	    .at = *at, .seqno = seqno, .until = NEVER, .nprobes = 1};
 	other.at = *at;

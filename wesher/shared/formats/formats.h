@@ -277,8 +277,7 @@ ticket_is_single_use(const struct record *r)
 static inline bool
 ticket_is_invitation(const struct record *r)
 {
-	return r->sig.time == SINGLE_USE_TIME ||
-	       r->sig.time == ENDED_AFTER_USE_TIME;
+	return r->sig.time <= ENDED_AFTER_USE_TIME;
 }
 
 static inline const char *
