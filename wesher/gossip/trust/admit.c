@@ -84,6 +84,19 @@ admit_refresh_tunnel(struct trust *trust, struct member *mb)
 		peers_resend(trust->self->peers, trust->self->now, mb);
 }
 
+/* A renamed clone would take the tunnels of its original, although members refuse it. So it
+ * accepts only that original, which may make it choose a new key: see join/key_conflict.c. */
+static bool
+would_take_tunnel(const struct trust *trust, const char *to)
+{
+	const struct record *own = &trust->mesh->own;
+
+	return !admission_allows_member(trust, trust->admit.logged_status) &&
+	       is_same_identity(&own->subject, &trust->self->id) &&
+	       strcmp(own->name, trust->self->name) != 0 &&
+	       strcmp(own->name, to) != 0;
+}
+
 bool
 admit_allows_saved_member(const struct trust *trust, const struct state_node *n)
 {
@@ -92,8 +105,7 @@ admit_allows_saved_member(const struct trust *trust, const struct state_node *n)
 	if (trust->admins.n == 0)
 		return true;
 	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
-	return admission_allows_member(
-	    trust, admission_status_of(trust, &claim));
+	return is_allowed(trust, claim) && !would_take_tunnel(trust, n->name);
 }
 
 static void
@@ -136,8 +148,7 @@ allows_saved_tunnel(const void *trust, const struct member *mb)
 	struct record claim;
 
 	claim_of_member(mb, &claim);
-	return admission_allows_member(
-	    trust, admission_status_of(trust, &claim));
+	return is_allowed(trust, claim);
 }
 
 struct hosts_to_remove {
@@ -271,6 +282,8 @@ admit_announcement(struct trust *trust, const struct swim_announcement *a)
 		ticket_names_recv_own_name(trust, &claim, a);
 		return false;
 	}
+	if (would_take_tunnel(trust, claim.name))
+		return false;
 	s = admission_status_of(trust, &claim);
 	/* A member that keeps no uses may have let a second host in. */
 	if (s == HOST_NAME_IN_USE)

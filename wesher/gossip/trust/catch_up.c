@@ -19,13 +19,6 @@ catch_up_begin(struct trust *trust)
 	    .until = NEVER};
 }
 
-static bool
-is_allowed(const struct trust *trust, struct record claim)
-{
-	return admission_allows_member(
-	    trust, admission_status_of(trust, &claim));
-}
-
 void
 catch_up_answered(struct trust *trust, const struct record *by)
 {

@@ -34,6 +34,14 @@ find_ticket(const struct trust *trust, uint64_t id)
 	return record_set_ticket(&trust->mesh->records, id);
 }
 
+/* May the host with this claim be a member? */
+static inline bool
+is_allowed(const struct trust *trust, struct record claim)
+{
+	return admission_allows_member(
+	    trust, admission_status_of(trust, &claim));
+}
+
 /* Does a record or a used invitation reserve the name? It does not become free by waiting. */
 static inline bool
 name_is_reserved(const struct trust *trust, const char *name)
