@@ -235,26 +235,21 @@ finish_new_mesh(struct change *ch)
 }
 
 static void
-warn_if_in_memory(const char *dir)
-{
-	struct statfs fs;
-
-	if (statfs(dir, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
-		log_warnx("%s is in memory, so a reboot loses the keys", dir);
-}
-
-static void
 prepare_for_lost_state(const struct conf *c, bool has_admission)
 {
 	/* Without bytes the file is removed. */
 	const struct config_file f = {
 	    .path = config_path(c->interface, MEMBER_SUFFIX),
 	    .bytes = has_admission ? "" : NULL};
+	const char *dirs[] = {STATE_DIR, PRIV_DIR, NULL}, **dir;
+	struct statfs fs;
 
 	if (config_why_read_only(&f) == NULL)
 		(void)config_write(&f, "");
-	warn_if_in_memory(STATE_DIR);
-	warn_if_in_memory(PRIV_DIR);
+	for (dir = dirs; *dir != NULL; dir++)
+		if (statfs(*dir, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
+			log_warnx("%s is in memory, so a reboot loses the keys",
+			    *dir);
 }
 
 static int

@@ -277,6 +277,22 @@ is_or_was_member(const struct signing_plan *p, const char *name)
 	       name_is_in_ledger(p, name);
 }
 
+/* A host of a ticket for many hosts may have the name, although this member does not know it. */
+static bool
+is_covered_by_ticket(const struct signing_plan *p, const char *name)
+{
+	uint32_t i;
+
+	for (i = 0; i < p->snapshot->n; i++) {
+		const struct record *r = &p->snapshot->entry[i].record;
+
+		if (r->sig.kind == RECORD_TICKET && !ticket_is_single_use(r) &&
+		    ticket_covers(r->name, name))
+			return true;
+	}
+	return false;
+}
+
 /* Is this RECORD_BY_TICKET, which may be NULL, about that ticket? */
 static bool
 is_of_ticket(const struct record *r, const struct record *ticket)
@@ -335,18 +351,9 @@ plan_expel(struct signing_plan *p, const char *name)
 {
 	const struct name_history h = history_of(p, name);
 	const struct identity id = last_identity(&h);
-	bool is_only_invited = h.open_mark != NULL &&
-			       !is_or_was_member(p, name);
-	uint32_t i;
 
-	/* With a ticket for many hosts, one that this member does not know may have the name. */
-	for (i = 0; i < p->snapshot->n; i++) {
-		const struct record *r = &p->snapshot->entry[i].record;
-
-		if (r->sig.kind == RECORD_TICKET && !ticket_is_single_use(r))
-			is_only_invited &= !ticket_covers(r->name, name);
-	}
-	if (is_only_invited)
+	if (h.open_mark != NULL && !is_or_was_member(p, name) &&
+	    !is_covered_by_ticket(p, name))
 		return plan_cancel_invitations(p, name, true);
 	return add_for_name(p, RECORD_EXPULSION, name, &h, &id);
 }
@@ -510,6 +517,9 @@ plan_single_use_ticket(struct signing_plan *p, const char *name,
 	    plan_ticket(p, name, seconds, key) == -1)
 		return -1;
 	p->records[p->nrecords - 1].sig.time = SINGLE_USE_TIME;
+	if (is_covered_by_ticket(p, name))
+		log_warnx("a ticket covers this name too: if a stopped host "
+			  "has it, the new host replaces that one");
 	return 0;
 }
 

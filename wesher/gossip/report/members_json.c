@@ -256,7 +256,7 @@ invitation_state(
 	const bool is_known = use != NULL &&
 			      use->sig.number == ticket_id(r->subject.signing);
 
-	if (!ticket_is_invitation(r))
+	if (r->sig.time > ENDED_AFTER_USE_TIME)
 		return NULL;
 	if (r->sig.time == ENDED_AFTER_USE_TIME ||
 	    (is_known && !use_is_open_mark(use)))

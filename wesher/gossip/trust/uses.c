@@ -17,10 +17,10 @@ is_in_force(const struct trust *trust, const struct record *r)
 {
 	const struct record *ticket = find_ticket(trust, r->sig.number);
 
-	if (r->sig.kind != RECORD_BY_TICKET || ticket == NULL ||
-	    !ticket_is_single_use(ticket) || strcmp(ticket->name, r->name) != 0)
-		return false;
-	return memcmp(ticket->subject.signing, r->sig.signer,
+	return r->sig.kind == RECORD_BY_TICKET && ticket != NULL &&
+	       ticket_is_single_use(ticket) &&
+	       strcmp(ticket->name, r->name) == 0 &&
+	       memcmp(ticket->subject.signing, r->sig.signer,
 		   SIGNING_KEY_LEN) == 0;
 }
 
