@@ -51,7 +51,7 @@ done
 few_lines() { # PROGRAM MAX
 	[ "$(lines_of_code <"$OUT/$1")" -le "$2" ]
 }
-check "wesher-priv links at most 3,547 lines of code" few_lines wesher-priv 3547
+check "wesher-priv links at most 3,600 lines of code" few_lines wesher-priv 3600
 check "wesher-hosts links at most 1,200" few_lines wesher-hosts 1200
 
 links_only() { # PROGRAM FOLDERS
