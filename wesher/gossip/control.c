@@ -115,16 +115,14 @@ control_refreshed(void)
 void
 control_command_done(uint32_t id, const char *doc)
 {
-	struct server_client *conn;
+	struct server_client *conn, *next;
 
-	TAILQ_FOREACH (conn, &ctl.server.clients, entry) {
+	TAILQ_FOREACH_SAFE (conn, &ctl.server.clients, entry, next) {
 		struct client *c = (struct client *)conn;
 
 		if (c->waiting != NULL && c->waiting->start != NULL &&
-		    c->id == id) {
+		    c->id == id)
 			send_answer(c, doc);
-			return;
-		}
 	}
 }
 

@@ -97,6 +97,8 @@ dispatch_filter_state(struct priv *p)
 
 	if (p->env.ledger.head.has_rules)
 		r.filter |= POLICY_FILTER_HAS_RULES;
+	if (p->access.is_unsaved)
+		r.filter |= POLICY_FILTER_UNSAVED;
 	if (r.error != 0 || policy_awaits_rules(&p->env))
 		r.filter |= POLICY_FILTER_DENIES |
 			    (t->is_cut ? POLICY_FILTER_NO_TUNNELS : 0);

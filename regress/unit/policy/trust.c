@@ -568,8 +568,11 @@ rules_are_saved_when_the_disk_works_again(void **state)
 
 	p->access.fd = -1;
 	assert_int_equal(loads(fourth), 0);
+	assert_true(p->table.reported.filter & POLICY_FILTER_UNSAVED);
 	p->access.fd = fd;
 	repair(p);
+	dispatch_filter_state(p);
+	assert_false(p->table.reported.filter & POLICY_FILTER_UNSAVED);
 	assert_false(slot_has(fd, 1, &third));
 	assert_true(slot_has(fd, 0, &fourth));
 	close(fd);
@@ -696,7 +699,8 @@ static unsigned
 filter_state(void)
 {
 	dispatch_filter_state(p);
-	return p->table.reported.filter;
+	/* Most tests give the rules no file. */
+	return p->table.reported.filter & ~(unsigned)POLICY_FILTER_UNSAVED;
 }
 
 static int

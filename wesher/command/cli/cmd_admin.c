@@ -104,7 +104,7 @@ install_new_key_file(const char *file, const char *next)
 
 	while (access(old, F_OK) == 0)
 		old = pool_printf("%s.old%u", file, ++n);
-	if (rename(file, old) == -1 || rename(next, file) == -1) {
+	if (admin_key_link(file, old) == -1 || rename(next, file) == -1) {
 		log_error("cannot rename %s, which has the new key, to %s",
 		    next, file);
 		return 1;

@@ -41,10 +41,12 @@ derive_file_key(const char *passphrase, const struct admin_key_encrypted *s,
 	return ERROR(-1, "out of memory: the passphrase takes 64 MB");
 }
 
-/* Encrypt an unlocked key into a new file. No file is left after an error. */
-static int
-write_key(struct admin_key *k, const char *file, const char *passphrase)
+/* Encrypt an unlocked key into a temporary file beside `file`, so that an interruption leaves
+ * no half key under that name. Returns the path, or NULL. */
+static const char *
+write_temporary(struct admin_key *k, const char *file, const char *passphrase)
 {
+	char *tmp = pool_printf("%s.tmp~XXXXXX", file);
 	struct admin_key_encrypted *s = &k->encrypted;
 	uint8_t key[crypto_secretbox_KEYBYTES];
 	char line[sizeof(KEY_FILE_HEAD) + PUB_TEXT + ENCRYPTED_TEXT + 2],
@@ -53,7 +55,7 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 
 	randombytes_buf(s, sizeof(*s));
 	if (derive_file_key(passphrase, s, key) == -1)
-		return -1;
+		return NULL;
 	crypto_secretbox_easy(
 	    s->box, k->secret, sizeof(k->secret), s->nonce, key);
 	sodium_memzero(key, sizeof(key));
@@ -62,27 +64,46 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 	    encrypted, sizeof(encrypted), (uint8_t *)s, sizeof(*s), BASE64);
 	len = snprintf(
 	    line, sizeof(line), KEY_FILE_HEAD " %s %s\n", pub, encrypted);
-	fd = open(file, FILE_O_NEW, 0600);
-	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
-	if (fd != -1)
-		close(fd);
-	if (r == 0) {
-		file_sync_parent(file);
+	if ((fd = mkstemp(tmp)) == -1)
+		return ERROR(NULL, "%s: %s", file, strerror(errno));
+	r = file_overwrite(fd, line, (size_t)len);
+	close(fd);
+	if (r == 0)
+		return tmp;
+	(void)unlink(tmp);
+	return ERROR(NULL, "%s: %s", file, strerror(-r));
+}
+
+int
+admin_key_link(const char *from, const char *to)
+{
+	if (link(from, to) == 0)
 		return 0;
-	}
-	if (fd != -1)
-		(void)unlink(file);
-	return ERROR(-1, "%s: %s%s", file, strerror(-r),
-	    r == -EEXIST ? "; it may be the only copy of a key: move it away"
-			 : "");
+	/* The FAT of a USB stick has no links. Linux reports EEXIST before it notices that. */
+	return errno == EPERM || errno == ENOTSUP || errno == ENOSYS
+		   ? rename(from, to)
+		   : -1;
 }
 
 int
 admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
 {
+	const char *tmp;
+	int error;
+
 	*k = (struct admin_key){.file = file, .is_unlocked = true};
 	crypto_sign_keypair(k->pub, k->secret);
-	return write_key(k, file, passphrase);
+	if ((tmp = write_temporary(k, file, passphrase)) == NULL)
+		return -1;
+	error = admin_key_link(tmp, file) == 0 ? 0 : errno;
+	(void)unlink(tmp);
+	if (error != 0)
+		return ERROR(-1, "%s: %s%s", file, strerror(error),
+		    error == EEXIST
+			? "; it may be the only copy of a key: move it away"
+			: "");
+	file_sync_parent(file);
+	return 0;
 }
 
 bool
@@ -223,15 +244,15 @@ admin_key_unlock(struct admin_key *k, const char *option, const char *pass_file)
 int
 admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
 {
-	char path[PATH_MAX], next[PATH_MAX + 8];
+	char path[PATH_MAX];
+	const char *next;
 	struct stat st;
 
 	if (realpath(k->file, path) == NULL || stat(path, &st) == -1) {
 		log_error("%s", k->file);
 		return -1;
 	}
-	snprintf(next, sizeof(next), "%s.tmp", path);
-	if (write_key(k, next, passphrase) == -1)
+	if ((next = write_temporary(k, path, passphrase)) == NULL)
 		return -1;
 	if ((st.st_uid != geteuid() &&
 		lchown(next, st.st_uid, st.st_gid) == -1) ||

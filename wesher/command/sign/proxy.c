@@ -164,21 +164,30 @@ print_output(const struct answer *a, FILE *out)
 	}
 }
 
-static int
-ask_proxy(
+static bool
+exchange(
     const struct proxy *p, enum topic topic, const char *text, struct answer *a)
 {
 	struct question q = {.topic = topic};
 
 	strlcpy(q.text, text, sizeof(q.text));
 	if (send(p->fd, &q, sizeof(q), MSG_NOSIGNAL) == -1 ||
-	    recv(p->fd, a, sizeof(*a), 0) != sizeof(*a)) {
+	    recv(p->fd, a, sizeof(*a), 0) != sizeof(*a))
+		return false;
+	a->output[OUTPUT_MAX - 1] = '\0';
+	return true;
+}
+
+static int
+ask_proxy(
+    const struct proxy *p, enum topic topic, const char *text, struct answer *a)
+{
+	if (!exchange(p, topic, text, a)) {
 		log_errorx("cannot ask the daemon: the process that reads its "
 			   "answer failed; try again");
 		memset(a, 0, sizeof(*a));
 		return 2;
 	}
-	a->output[OUTPUT_MAX - 1] = '\0';
 	if (a->status == 0)
 		return 0;
 	print_output(a, stderr);
@@ -270,6 +279,16 @@ proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN])
 	}
 	sodium_memzero(&a, sizeof(a));
 	return status;
+}
+
+const char *
+proxy_try(const struct proxy *p, const char *line)
+{
+	struct answer a;
+
+	if (!exchange(p, TOPIC_COMMAND, line, &a) || a.status != 0)
+		return NULL;
+	return pool_copy(a.output, strcspn(a.output, "\n"));
 }
 
 int

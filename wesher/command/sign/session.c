@@ -124,14 +124,26 @@ records_publish(const struct proxy *p, const struct record *v, size_t n,
     bool replace, FILE *out)
 {
 	const char *verb = replace ? "publish replace" : "publish";
+	/* The number keeps the records apart from those of a concurrent or interrupted command. */
+	const char *batch = pool_printf(
+	    "batch %u ", randombytes_uniform(UINT32_MAX) + 1);
 	char text[RECORD_BASE64];
+	size_t i = 0;
 	int ret = 0;
 
-	for (; n > 0 && ret == 0; n--, v++)
-		ret = proxy_command(p,
-		    pool_printf(
-			"%s %s", n > 1 ? "stage" : verb, record_str(v, text)),
-		    n > 1 ? NULL : out);
+	/* A daemon of 1.3 refuses the number. */
+	if (n > 1 && proxy_try(p, pool_printf("stage %s%s", batch,
+				      record_str(v, text))) != NULL)
+		i++;
+	else
+		batch = "";
+	for (; i < n && ret == 0; i++) {
+		const bool is_last = i + 1 == n;
+		const char *line = pool_printf("%s %s%s",
+		    is_last ? verb : "stage", batch, record_str(&v[i], text));
+
+		ret = proxy_command(p, line, is_last ? out : NULL);
+	}
 	return ret;
 }
 

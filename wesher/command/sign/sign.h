@@ -74,6 +74,9 @@ int admin_key_successor(
     struct admin_key *k, const char *file, const struct options *o);
 /* Read the key file. This yields the public key, and needs no passphrase. */
 int admin_key_read(struct admin_key *k, const char *file);
+/* Give a key's file a second name that is not in use. On a file system without links it loses
+ * the first. Returns 0, or -1 with errno and without a message. */
+int admin_key_link(const char *from, const char *to);
 /* Read the key of --admin-file. Without that option and its default file, look for one of
  * the wanted keys in ssh-agent. */
 int admin_key_find(
@@ -292,6 +295,9 @@ proxy_snapshot(const struct proxy *p, const char *name, struct snapshot *out);
 int proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN]);
 /* Send a command to the daemon, and print its "ok" text to out, unless out is NULL. */
 int proxy_command(const struct proxy *p, const char *line, FILE *out);
+/* Send a command that an older daemon may not know, and print nothing. Returns the "ok" text,
+ * which may be hostile, or NULL. */
+const char *proxy_try(const struct proxy *p, const char *line);
 
 /* request.c */
 

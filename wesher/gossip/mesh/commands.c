@@ -31,7 +31,22 @@ begin_command(struct mesh *m, int64_t now, char *reply, size_t len)
 	const char *why = why_not_ready(m);
 
 	m->self.now = now;
-	return why == NULL || REFUSE(reply, len, "%s", why);
+	if (why != NULL)
+		return REFUSE(reply, len, "%s", why);
+	/* The operator may have repaired the disk a moment ago. */
+	if (m->self.save_error != 0)
+		self_save(&m->self, SAVE_NOW);
+	return true;
+}
+
+bool
+mesh_save(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len)
+{
+	(void)none;
+	m->self.now = now;
+	strlcpy(reply, self_save_now(&m->self) ? "saved" : "", len);
+	return self_check_saved(&m->self, reply, len);
 }
 
 /* Returns why the member cannot be forgotten, or NULL if it can. */
@@ -96,7 +111,8 @@ mesh_forget(
 	    "removed on this host; other members remove it after a while, or "
 	    "with `wesher forget` there",
 	    len);
-	return true;
+	self_save(&m->self, SAVE_NOW);
+	return self_check_saved(&m->self, reply, len);
 }
 
 bool
@@ -150,8 +166,6 @@ mesh_doctor(
 {
 	if (!begin_command(m, now, reply, len))
 		return 0;
-	if (m->save.failed)
-		self_save(&m->self, SAVE_NOW);
 	if (name == NULL) {
 		route_probes_start(&m->route_probes, &m->questions);
 		dns_test_nameserver();

@@ -128,13 +128,16 @@ bool mesh_join_now(
  */
 uint32_t mesh_rotate(
     struct mesh *m, int64_t now, const char *how, char *reply, size_t len);
+/* Write the state file at once. */
+bool mesh_save(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
 /* Would all members enforce an end date for that name? */
 bool mesh_date_check(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
-/* Store a record, given in base64, for the next mesh_publish(). */
+/* Store "[batch N] RECORD", in base64, for the mesh_publish() of the same batch. */
 bool mesh_stage(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Accept "[replace] RECORD" and the staged records, and pass them to the
+/* Accept "[replace] [batch N] RECORD" and the rest of its batch, and pass them to the
  * members. Returns as mesh_rotate(); the answer follows within 9 s. */
 uint32_t mesh_publish(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);

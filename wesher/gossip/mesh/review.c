@@ -174,6 +174,18 @@ report_no_network(struct mesh *m)
 		    &m->problems, PROBLEM_NO_NETWORK, m->self.name, "%s", why);
 }
 
+static void
+report_failed_saves(struct mesh *m)
+{
+	if (m->self.save_error != 0)
+		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
+		    m->self.name, "it cannot save its state: %s",
+		    strerror(m->self.save_error));
+	else if (m->ruleset.filter & POLICY_FILTER_UNSAVED)
+		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
+		    m->self.name, "it " RULES_NOT_SAVED);
+}
+
 void
 mesh_review_problems(struct mesh *m, int64_t now)
 {
@@ -200,10 +212,7 @@ mesh_review_problems(struct mesh *m, int64_t now)
 	renumbering_report_problems(m);
 	inspection_report_problems(m);
 	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);
-	if (m->save.failed)
-		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
-		    m->self.name, "it cannot save its state: %s",
-		    strerror(m->save.error));
+	report_failed_saves(m);
 	findings_report_problems(m);
 	problems_end_review(&m->problems, self_wall(&m->self));
 }

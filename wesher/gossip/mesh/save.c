@@ -89,7 +89,8 @@ write_state(struct mesh *m)
 	unreachable_expire(
 	    &m->state.unreachable, self_wall(&m->self) - m->conf->forget_after);
 	(void)self_machine_name(&m->self, m->state.machine);
-	if (m->self.swim == NULL)
+	/* Until join_start(), the state has the members of the last run. */
+	if (m->join.failed == NULL)
 		return m->self.ops.save(&m->state);
 	/* A clone needs its original's address at the next start too. */
 	if (!m->join.clone.is_waiting) {
@@ -130,10 +131,10 @@ write_state(struct mesh *m)
 static void
 save_soon(struct mesh *m, int64_t now, bool is_paced)
 {
-	unsigned n = swim_members(m->self.swim)->n;
+	unsigned n = m->self.swim == NULL ? 0 : swim_members(m->self.swim)->n;
 	int64_t delay = SAVE_DELAY + n * SAVE_DELAY_PER_MEMBER;
 
-	if (m->save.failed && m->save.at != NEVER)
+	if (m->self.save_error != 0 && m->save.at != NEVER)
 		return;
 	if (is_paced && m->save.allowed_at > now + delay) {
 		m->save.at = earlier(m->save.at, m->save.allowed_at);
@@ -176,9 +177,12 @@ save_update_usage(struct mesh *m, int64_t now)
 static void
 save_now(struct mesh *m, int64_t now)
 {
+	const bool had_failed = m->self.save_error != 0;
+
 	save_update_usage(m, now);
 	if (write_state(m) == 0) {
-		if (m->save.failed)
+		m->self.save_error = 0;
+		if (had_failed)
 			log_info("the state can be saved again\tevent=saved");
 		m->state.usage.saved = m->state.usage.own;
 		m->save = (struct save){.at = NEVER,
@@ -186,16 +190,14 @@ save_now(struct mesh *m, int64_t now)
 		    .allowed_at = earlier(now + SAVE_INTERVAL,
 			MAX(m->save.allowed_at + SAVE_INTERVAL,
 			    now - SAVE_BURST * SAVE_INTERVAL))};
-		m->state.devices.unsaved = false;
 		key_rotation_saved(&m->trust);
 		return;
 	}
-	m->save.error = errno;
-	if (!m->save.failed)
+	m->self.save_error = errno != 0 ? errno : EIO;
+	if (!had_failed)
 		log_warn("cannot save the state (trying again every %d s)"
 			 "\tevent=save-failed",
 		    (int)(SAVE_RETRY_INTERVAL / US_PER_S));
-	m->save.failed = true;
 	m->save.at = now + SAVE_RETRY_INTERVAL;
 }
 

@@ -24,11 +24,12 @@
 static bool
 save_device_list(struct routes *routes)
 {
-	self_save(routes->self, SAVE_NOW);
+	const bool is_saved = self_save_now(routes->self);
+
 	underlay_choose_wgport(routes->addrs, routes->self->now);
 	own_offer_update(routes);
 	routes_changed(routes);
-	return !routes->state->devices.unsaved;
+	return is_saved;
 }
 
 struct host_search {
@@ -296,7 +297,7 @@ gateway_result(struct routes *routes, const struct device *d)
 			return true;
 	}
 	if (why == NULL && !save_device_list(routes))
-		why = "cannot save the device: see the log of this host";
+		why = "cannot save the device: check the disk of " STATE_DIR;
 	if (why != NULL) {
 		fail_addition(routes, why);
 		return true;
@@ -331,17 +332,13 @@ bool
 gateway_remove(struct routes *routes, const char *name, char *reply, size_t len)
 {
 	const struct device *d = devices_find(routes, name);
-	bool saved;
 
 	if (device_list_remove(&routes->state->devices, name)) {
-		saved = save_device_list(routes);
-		routes_update(routes); /* free the name before replying */
-		snprintf(reply, len, "%s is removed", name);
-		return saved ||
-		       REFUSE(reply, len,
-			   "%s is removed until the next start, since the "
-			   "state cannot be saved: see the log of this host",
-			   name);
+		/* The tunnel ends first: after a crash, nothing would say whose it was. */
+		routes_update(routes);
+		snprintf(reply, len, "%s is removed%s", name,
+		    save_device_list(routes) ? "" : " until the next start");
+		return self_check_saved(routes->self, reply, len);
 	}
 	if (d == NULL || device_gateway_name(routes, d) == NULL)
 		return REFUSE(reply, len,
@@ -382,6 +379,28 @@ gateway_stat(struct routes *routes, const struct policy_stat *s)
 	TAILQ_FOREACH (d, &routes->devices.all, entry)
 		if (d->is_own && memcmp(d->id.key, s->key, WG_KEY_LEN) == 0)
 			d->handshake = s->handshake;
+}
+
+static bool
+may_have_tunnel(const struct routes *routes, const struct offered_device *id)
+{
+	if (!routes->conf->ranges.is_gateway || is_replaced(routes, id))
+		return false;
+	return admission_allows_member(routes->trust,
+	    device_admission_status(routes, id, routes->self->id.wireguard));
+}
+
+void
+gateway_end_adopted_tunnels(struct routes *routes)
+{
+	const struct device_list *l = &routes->state->devices;
+	size_t i;
+
+	if (routes->self->adopted.tunnels == 0)
+		return;
+	for (i = 0; i < l->n; i++)
+		if (!may_have_tunnel(routes, &l->v[i].id))
+			(void)policy_peer_del(l->v[i].id.key);
 }
 
 void

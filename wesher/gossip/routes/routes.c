@@ -87,6 +87,7 @@ routes_update(struct routes *routes)
 void
 routes_start(struct routes *routes)
 {
+	gateway_end_adopted_tunnels(routes);
 	if (routes->state->devices.n > 0 || routes->choice.n > 0)
 		routes_update(routes);
 }
@@ -118,8 +119,11 @@ routes_stat(struct routes *routes, const struct policy_stat *s)
 static bool
 has_new_records(const struct routes *routes)
 {
-	return (routes->devices.n > 0 || !TAILQ_EMPTY(&routes->routers.all)) &&
-	       routes->records_seen != routes->trust->records.changes;
+	if (routes->records_seen == routes->trust->records.changes)
+		return false;
+	/* Without --gateway, this host's devices are only in the state. */
+	return routes->devices.n > 0 || routes->state->devices.n > 0 ||
+	       !TAILQ_EMPTY(&routes->routers.all);
 }
 
 void

@@ -69,6 +69,9 @@ int64_t gateway_poll_time(const struct routes *routes);
 void gateway_stat(struct routes *routes, const struct policy_stat *s);
 /* Remove the devices that the administrator has expelled. */
 void gateway_drop_revoked(struct routes *routes);
+/* At a start, remove the tunnels of saved devices that may have none. SYNC would do that only
+ * once a member is online. */
+void gateway_end_adopted_tunnels(struct routes *routes);
 
 /* standby.c */
 

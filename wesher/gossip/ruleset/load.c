@@ -95,11 +95,25 @@ load_staged(struct ruleset *rs, char *reply, size_t len)
 	       REFUSE(reply, len, "cannot load the rules: %s", why);
 }
 
+/* Is this the repetition of a command that was interrupted, or still waits? */
+static bool
+repeats_waiting_command(const struct rules_command *c)
+{
+	struct rules_stamp stamp;
+	struct rules r;
+
+	if (c->id == 0 || !rules_parse(&r, c->staged, c->staged_len))
+		return false;
+	stamp = rules_stamp_of(&r);
+	return rules_stamp_cmp(&stamp, &c->stamp) == 0;
+}
+
 uint32_t
 rules_load(struct ruleset *rs, char *reply, size_t len)
 {
 	struct rules_command *c = &rs->command;
-	const bool ok = load_staged(rs, reply, len);
+	const bool is_repeated = repeats_waiting_command(c);
+	const bool ok = is_repeated || load_staged(rs, reply, len);
 	const int64_t now = rs->self->now;
 
 	free(c->staged);
@@ -107,6 +121,8 @@ rules_load(struct ruleset *rs, char *reply, size_t len)
 	c->staged_len = 0;
 	if (!ok)
 		return 0;
+	if (is_repeated)
+		return c->id; /* Both get the same answer. */
 	c->until = now + CONFIRM_TIMEOUT;
 	c->ask_at = earlier(c->until,
 	    now + swim_online(rs->self->swim) * CONFIRM_DELAY_PER_MEMBER);
@@ -159,6 +175,7 @@ rules_load_check_confirmed(struct ruleset *rs)
 {
 	struct rules_command *c = &rs->command;
 	const int64_t now = rs->self->now;
+	const bool is_saved = !(rs->filter & POLICY_FILTER_UNSAVED);
 	struct name_list lacking = {0}, unfiltered = {0}, denying = {0};
 	char text[1600];
 
@@ -186,5 +203,9 @@ rules_load_check_confirmed(struct ruleset *rs)
 	    "default deny, since they require a later version or cannot load "
 	    "it",
 	    &denying);
-	answer_command(rs, true, text);
+	if (!is_saved)
+		strlcat(text,
+		    "; this host " RULES_NOT_SAVED "; then repeat the command",
+		    sizeof(text));
+	answer_command(rs, is_saved, text);
 }

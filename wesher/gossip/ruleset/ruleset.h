@@ -31,6 +31,11 @@ struct rules_command {
 	size_t staged_len;
 };
 
+/* A file that was opened on a read-only disk stays read-only, so a restart is needed. */
+#define RULES_NOT_SAVED                                             \
+	"cannot save the access rules: check the disk of " PRIV_DIR \
+	", and run `wesher reload`"
+
 /* The signed access rules of this host, in the gossip process. */
 struct ruleset {
 	struct self *self;

@@ -53,6 +53,26 @@ self_save(struct self *self, enum save_when when)
 	self->hooks.save(self->hooks.arg, when);
 }
 
+bool
+self_save_now(struct self *self)
+{
+	self_save(self, SAVE_NOW);
+	return self->save_error == 0;
+}
+
+bool
+self_check_saved(const struct self *self, char *reply, size_t len)
+{
+	const size_t used = strlen(reply);
+
+	if (self->save_error == 0)
+		return true;
+	return REFUSE(reply + used, len - used,
+	    "%sthis host cannot save its state (%s): check the disk "
+	    "of " STATE_DIR ", and repeat the command",
+	    used > 0 ? "; " : "", strerror(self->save_error));
+}
+
 uint32_t
 self_command_id(struct self *self)
 {

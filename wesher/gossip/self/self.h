@@ -154,6 +154,7 @@ struct self {
 	/* Remove them without waiting for the saved members. */
 	bool sync_without_waiting;
 	bool members_changed; /* the modules have yet to hear of a change */
+	int save_error; /* the errno of the last save, or 0 */
 	bool leaving;
 	bool is_dormant; /* the mesh refuses this host: see trust/dormancy.c */
 
@@ -173,6 +174,11 @@ void self_announce(struct self *self);
 void self_announce_after(struct self *self, uint32_t serial);
 /* Write the state file, after a change. */
 void self_save(struct self *self, enum save_when when);
+/* Write it at once. Returns false if that fails. */
+bool self_save_now(struct self *self);
+/* If the last save has failed, append the cause and the remedy to a command's reply, which
+ * may be empty, and return false. */
+bool self_check_saved(const struct self *self, char *reply, size_t len);
 
 /* Put the reason into a command's reply, as snprintf(3) does, and yield
  * false. */

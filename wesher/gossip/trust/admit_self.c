@@ -343,5 +343,5 @@ admit_command(
 		return false;
 	adopt_own_v1_admission(trust, now, &a);
 	snprintf(reply, len, "%s is admitted", trust->self->name);
-	return true;
+	return self_check_saved(trust->self, reply, len);
 }

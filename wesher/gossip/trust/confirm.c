@@ -141,6 +141,16 @@ is_superseded(const struct trust *trust, const struct record *r)
 		   !is_same_identity(&now->subject, &r->subject));
 }
 
+/* A restart would undo what is not saved, so such a command has failed. */
+static void
+finish_command(struct trust *trust, const struct waiting_command *w, bool ok,
+    char text[ANSWER_MAX])
+{
+	const bool is_saved = self_check_saved(trust->self, text, ANSWER_MAX);
+
+	self_command_done(trust->self, w->id, ok && is_saved, text);
+}
+
 /* The answer_ functions return false while the command must wait. */
 static bool
 answer_removal(struct trust *trust, int64_t now,
@@ -152,8 +162,7 @@ answer_removal(struct trust *trust, int64_t now,
 	bool alone;
 
 	count_confirmations(trust, &tally, now >= w->resend_at);
-	if ((tally.unconfirmed.n > 0 || trust->rotation.key_is_unsaved) &&
-	    now < w->deadline)
+	if (tally.unconfirmed.n > 0 && now < w->deadline)
 		return false;
 	alone = tally.confirmed == 0 &&
 		tally.unconfirmed.n + tally.without_admission.n > 0;
@@ -161,8 +170,6 @@ answer_removal(struct trust *trust, int64_t now,
 	if (alone)
 		append(text, " only on this host, since no other member has "
 			     "confirmed it");
-	if (trust->rotation.key_is_unsaved)
-		append(text, "; this host cannot save that: see its log");
 	if (is_host && !w->name_was_known)
 		append(text, "; no member has that name");
 	name_list_append(text, ANSWER_MAX,
@@ -179,8 +186,7 @@ answer_removal(struct trust *trust, int64_t now,
 	if (w->nexpulsions > (unsigned)is_host)
 		append(text, "; further names that are expelled: %u",
 		    w->nexpulsions - is_host);
-	self_command_done(trust->self, w->id,
-	    !alone && !trust->rotation.key_is_unsaved, text);
+	finish_command(trust, w, !alone, text);
 	return true;
 }
 
@@ -223,7 +229,7 @@ answer_admission(struct trust *trust, int64_t now,
 	if (!is_confirmed)
 		append(text,
 		    ", but has not joined yet: see `wesher status` there");
-	self_command_done(trust->self, w->id, true, text);
+	finish_command(trust, w, true, text);
 	return true;
 }
 
@@ -285,8 +291,8 @@ answer_end_date(struct trust *trust, int64_t now,
 		append(text, "; ");
 		return answer_record(trust, now, w, text);
 	}
-	self_command_done(trust->self, w->id,
-	    t.confirmed.n > 0 || t.unconfirmed.n == 0, text);
+	finish_command(
+	    trust, w, t.confirmed.n > 0 || t.unconfirmed.n == 0, text);
 	return true;
 }
 

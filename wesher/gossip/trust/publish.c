@@ -10,17 +10,12 @@
 #include "wesher/gossip/peers/peers.h"
 #include "wesher/gossip/trust/trust_int.h"
 
-/* Equals the number of control socket connections that root can have open. */
-#define PUBLISH_WAITING_MAX 20
-
 /* The control socket closes after ten seconds. */
 #define CONFIRM_TIMEOUT (9 * US_PER_S)
-/* Staged records older than this were left by an interrupted command, and are
- * discarded. */
-#define STAGED_TIMEOUT (10 * US_PER_S)
 
 struct command_check {
 	struct trust *trust;
+	const struct record_batch *batch;
 	/* The administrators' keys once the command's records are applied. */
 	struct admins admins;
 	bool replace;
@@ -40,12 +35,14 @@ struct command_check {
 /* Put the reason into the command's reply. Yields false. */
 #define REJECT(c, ...) REFUSE((c)->reply, (c)->len, __VA_ARGS__)
 
-static void
-clear_staged(struct publish *p)
+void
+publish_free(struct publish *p)
 {
-	free(p->staged);
-	p->staged = NULL;
-	p->nstaged = 0;
+	size_t i;
+
+	for (i = 0; i < PUBLISH_COMMANDS_MAX; i++)
+		batch_clear(&p->batches[i]);
+	free(p->waiting);
 }
 
 bool
@@ -57,38 +54,11 @@ skip_word(const char **text, const char *word)
 	return true;
 }
 
-static bool
-stage_record(struct publish *p, int64_t now, const struct record *r)
-{
-	struct record *more;
-
-	if (now - p->staged_at > STAGED_TIMEOUT)
-		clear_staged(p);
-	p->staged_at = now;
-	if (p->nstaged == RECORDS_TOTAL_MAX ||
-	    (more = reallocarray(p->staged, p->nstaged + 1, sizeof(*r))) ==
-		NULL)
-		return false;
-	p->staged = more;
-	more[p->nstaged++] = *r;
-	return true;
-}
-
 bool
 publish_stage(
     struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
-	const char *why = NULL;
-	struct record r;
-
-	if (!record_parse(text, &r) || !is_of_administrator(&r))
-		why = "expected a line of `wesher admit`";
-	else if (!stage_record(&trust->publish, now, &r))
-		why = "out of memory, or more records than a mesh can have";
-	if (why != NULL)
-		clear_staged(&trust->publish);
-	strlcpy(reply, why != NULL ? why : "staged", len);
-	return why == NULL;
+	return batch_add(&trust->publish, now, text, reply, len) != NULL;
 }
 
 /* Do the names differ only by case, or because one has a domain? */
@@ -265,12 +235,11 @@ static bool
 is_staged(
     const struct command_check *c, enum record_kind kind, const char *name)
 {
-	const struct publish *p = &c->trust->publish;
+	const struct record_batch *b = c->batch;
 	size_t i;
 
-	for (i = 0; i < p->nstaged; i++)
-		if (p->staged[i].sig.kind == kind &&
-		    strcmp(p->staged[i].name, name) == 0)
+	for (i = 0; i < b->n; i++)
+		if (b->v[i].sig.kind == kind && strcmp(b->v[i].name, name) == 0)
 			return true;
 	return false;
 }
@@ -443,38 +412,38 @@ check_record(struct command_check *c)
 /* Choose the record that the command's reply describes: the last removal, since
  * members must confirm it, or else the last record. */
 static const struct record *
-record_to_report(const struct publish *p)
+record_to_report(const struct record_batch *b)
 {
 	size_t i;
 
-	for (i = p->nstaged; i-- > 0;)
-		if (is_removal(&p->staged[i]))
-			return &p->staged[i];
-	return &p->staged[p->nstaged - 1];
+	for (i = b->n; i-- > 0;)
+		if (is_removal(&b->v[i]))
+			return &b->v[i];
+	return &b->v[b->n - 1];
 }
 
 static bool
 check_all(struct command_check *c)
 {
-	const struct publish *p = &c->trust->publish;
-	const struct record *end = p->staged + p->nstaged;
+	const struct record_batch *b = c->batch;
+	const struct record *end = b->v + b->n;
 	const enum admission_status own = admit_own_status(c->trust);
 
 	if (c->admins.n == 0)
 		return REJECT(c, "this host has no --admin-key");
-	for (c->r = p->staged; c->r < end; c->r++) {
+	for (c->r = b->v; c->r < end; c->r++) {
 		c->restates_records |= c->r->sig.kind == RECORD_UPGRADE;
 		if (c->r->sig.kind == RECORD_SUCCESSION)
 			(void)admins_replace(&c->admins, c->r->sig.signer,
 			    c->r->subject.signing);
 	}
-	if (is_removal(record_to_report(p)) &&
+	if (is_removal(record_to_report(b)) &&
 	    !admission_allows_member(c->trust, own))
 		return REJECT(c,
 		    "the members ignore this host, since %s: run the command "
 		    "on a member, or see `wesher help request`",
 		    admission_status_reason(own));
-	for (c->r = p->staged; c->r < end; c->r++)
+	for (c->r = b->v; c->r < end; c->r++)
 		if (!check_record(c))
 			return false;
 	return true;
@@ -486,41 +455,86 @@ check_all(struct command_check *c)
  * valid.
  */
 static bool
-store_staged_records(struct trust *trust)
+store_staged_records(struct trust *trust, const struct record_batch *b)
 {
-	const struct publish *p = &trust->publish;
 	static const uint8_t first[] = {RECORD_SUCCESSION, RECORD_UPGRADE};
 	bool ok = true;
 	size_t i, pass;
 
 	for (pass = 0; pass <= sizeof(first); pass++)
-		for (i = 0; i < p->nstaged; i++)
+		for (i = 0; i < b->n; i++)
 			if (pass == sizeof(first) ||
-			    p->staged[i].sig.kind == first[pass])
-				ok &= records_learn(trust, &p->staged[i],
-					  false) != LEARNED_NO_ROOM;
+			    b->v[i].sig.kind == first[pass])
+				ok &= records_learn(trust, &b->v[i], false) !=
+				      LEARNED_NO_ROOM;
 	return ok;
+}
+
+static bool
+withdraws_access(const struct command_check *c)
+{
+	const struct record *r = record_to_report(c->batch);
+
+	switch (r->sig.kind) {
+	case RECORD_EXPULSION:
+	case RECORD_V1_EXPULSION:
+	case RECORD_TICKET_END:
+		return !c->restates_records;
+	case RECORD_END_DATE:
+		return record_end_date(r) <
+		       record_end_date(
+			   record_set_same_slot(&c->trust->mesh->end_dates, r));
+	default:
+		return false;
+	}
+}
+
+/* Records cannot be taken back, and a new admission ends the earlier one. So only a
+ * withdrawal of access goes ahead on a disk that cannot be written. */
+static bool
+check_disk(struct command_check *c)
+{
+	if (withdraws_access(c) || self_save_now(c->trust->self))
+		return true;
+	strlcpy(c->reply, "nothing is changed", c->len);
+	return self_check_saved(c->trust->self, c->reply, c->len);
+}
+
+/*
+ * The state is saved before wesher-policy writes the ledger. After a power cut in between, the
+ * next start completes the ledger from the state. The other way round, the ledger would
+ * revoke signatures whose replacements are lost. Returns false if a record has found no room.
+ */
+static bool
+commit_staged_records(struct command_check *c, int64_t now)
+{
+	struct trust *trust = c->trust;
+	const struct admins before = trust->admins;
+	const struct record *last = &trust->records.last_new;
+	bool has_stored_all;
+
+	records_hold_back(trust);
+	has_stored_all = store_staged_records(trust, c->batch);
+	if (trust->records.nnew > 0 && !c->restates_records &&
+	    ticket_is_single_use(last))
+		uses_mark_open(trust, last);
+	records_apply_changes(trust, now);
+	self_save(trust->self, SAVE_NOW);
+	records_release(trust, before, c->batch);
+	return has_stored_all;
 }
 
 static bool
 apply_staged_records(struct command_check *c, int64_t now)
 {
 	struct trust *trust = c->trust;
-	struct publish *p = &trust->publish;
 	const struct member_table *t = trust_members(trust);
-	const bool learned = store_staged_records(trust);
-	const struct record *last = &trust->records.last_new;
 	unsigned i;
 
-	if (trust->records.nnew > 0 && !c->restates_records &&
-	    ticket_is_single_use(last))
-		uses_mark_open(trust, last);
-	records_apply_changes(trust, now);
-	self_save(trust->self, SAVE_NOW);
-	if (!learned)
+	if (!commit_staged_records(c, now))
 		return REJECT(c, "out of memory, or the limit of 32 keys is "
 				 "reached, or the new key was retired before");
-	c->w.record = *record_to_report(p);
+	c->w.record = *record_to_report(c->batch);
 	for (i = 0; i < t->n; i++) {
 		t->list[i]->confirmed_records = false;
 		summaries_send_to(trust, t->list[i], false);
@@ -532,26 +546,23 @@ apply_staged_records(struct command_check *c, int64_t now)
 }
 
 static uint32_t
-publish_staged(
-    struct trust *trust, int64_t now, bool replace, char *reply, size_t len)
+publish_batch(struct trust *trust, int64_t now, const struct record_batch *b,
+    bool replace, char *reply, size_t len)
 {
 	struct publish *p = &trust->publish;
 	struct command_check c = {.trust = trust,
+	    .batch = b,
 	    .admins = trust->admins,
 	    .replace = replace,
 	    .reply = reply,
 	    .len = len};
-	bool ok;
 
 	if (p->waiting == NULL)
-		p->waiting = malloc(PUBLISH_WAITING_MAX * sizeof(*p->waiting));
-	if (p->waiting == NULL || p->nwaiting == PUBLISH_WAITING_MAX)
-		ok = REFUSE(
+		p->waiting = malloc(PUBLISH_COMMANDS_MAX * sizeof(*p->waiting));
+	if (p->waiting == NULL || p->nwaiting == PUBLISH_COMMANDS_MAX)
+		return REFUSE(
 		    reply, len, "too many commands are waiting; try again");
-	else
-		ok = check_all(&c) && apply_staged_records(&c, now);
-	clear_staged(p);
-	if (!ok)
+	if (!check_all(&c) || !check_disk(&c) || !apply_staged_records(&c, now))
 		return 0;
 	c.w.id = self_command_id(trust->self);
 	c.w.deadline = now + CONFIRM_TIMEOUT;
@@ -565,10 +576,15 @@ publish_command(
     struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
 	const bool replace = skip_word(&text, "replace ");
+	struct record_batch *b = batch_add(
+	    &trust->publish, now, text, reply, len);
+	uint32_t id;
 
-	if (!publish_stage(trust, now, text, reply, len))
+	if (b == NULL)
 		return 0;
-	return publish_staged(trust, now, replace, reply, len);
+	id = publish_batch(trust, now, b, replace, reply, len);
+	batch_clear(b);
+	return id;
 }
 
 uint32_t
@@ -579,12 +595,10 @@ publish_v1_expulsion(
 	struct record r;
 	const char *name = admission_parse(text, &by);
 
-	clear_staged(&trust->publish);
 	if (name == NULL || !check_name(name, strlen(name)))
 		return REFUSE(
 		    reply, len, "expected a time, a signature and a name");
 	record_from_v1(&r, &by, &identity_none, name, strlen(name));
-	if (stage_record(&trust->publish, now, &r))
-		return publish_staged(trust, now, false, reply, len);
-	return REFUSE(reply, len, "out of memory");
+	return publish_batch(trust, now,
+	    &(struct record_batch){.v = &r, .n = 1}, false, reply, len);
 }

@@ -81,6 +81,42 @@ records_send_to_policy(struct trust *trust)
 }
 
 void
+records_hold_back(struct trust *trust)
+{
+	trust->records.policy_is_ready = false;
+}
+
+static bool
+is_stored(const struct trust *trust, const struct record *r)
+{
+	const struct record *stored;
+
+	if (r->sig.kind > RECORD_UPGRADE)
+		return false;
+	stored = record_set_same_slot(&trust->mesh->records, r);
+	return stored != NULL &&
+	       memcmp(&stored->sig, &r->sig, sizeof(r->sig)) == 0;
+}
+
+void
+records_release(
+    struct trust *trust, struct admins before, const struct record_batch *b)
+{
+	/* The first records of a mesh tell wesher-policy its id. */
+	const bool are_first = trust->mesh->records.n <= b->n;
+	const struct record *r;
+
+	trust->records.policy_is_ready = true;
+	successions_follow(trust, &before);
+	for (r = b->v; r < b->v + b->n; r++) {
+		if (r->sig.kind == RECORD_SUCCESSION || !is_stored(trust, r))
+			continue;
+		if (are_first || policy_needs_record(trust, r))
+			(void)policy_record(r);
+	}
+}
+
+void
 records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
     const uint8_t pass[MESH_PASS_LEN])
 {

@@ -1,6 +1,4 @@
 /* The entry points of trust/. All of this folder runs in the gossip process. */
-#include <stdlib.h>
-
 #include "wesher/gossip/trust/trust_int.h"
 
 void
@@ -32,8 +30,7 @@ trust_init(struct trust *trust, struct join *join)
 void
 trust_free(struct trust *trust)
 {
-	free(trust->publish.staged);
-	free(trust->publish.waiting);
+	publish_free(&trust->publish);
 }
 
 void

@@ -125,6 +125,14 @@ const char *admission_parse(const char *text, struct admission *a);
  * online member. */
 bool admit_name_is_free(struct trust *trust, char *reply, size_t len);
 
+/* batch.c */
+
+/* Add "[batch N] RECORD" to its batch, and return that. After an error the batch is
+ * discarded, and the result is NULL with the reason in reply. */
+struct record_batch *batch_add(
+    struct publish *p, int64_t now, const char *text, char *reply, size_t len);
+void batch_clear(struct record_batch *b);
+
 /* catch_up.c */
 
 void catch_up_answered(struct trust *trust, const struct record *by);
@@ -252,6 +260,11 @@ void names_members_changed(struct trust *trust);
 void records_init(struct trust *trust);
 /* Pass the saved records to wesher-policy. */
 void records_send_to_policy(struct trust *trust);
+/* Keep new records from wesher-policy, and later pass on those of the batch that were stored.
+ * `before` has the administrators' keys from before the batch. */
+void records_hold_back(struct trust *trust);
+void records_release(
+    struct trust *trust, struct admins before, const struct record_batch *b);
 /* While the mesh id is provisional, members converge on the smallest id: adopt this id
  * and its secret, `pass`, if the id is smaller than this host's. */
 void records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],

@@ -23,7 +23,6 @@ device_list_add(struct device_list *l, const struct offered_device *d)
 		return false;
 	l->v = v;
 	v[l->n++] = (struct saved_device){.id = *d};
-	l->unsaved = true;
 	return true;
 }
 
@@ -38,7 +37,6 @@ device_list_remove(struct device_list *l, const char *name)
 		return false;
 	memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof(*l->v));
 	l->uses_nat_port &= l->n > 0;
-	l->unsaved = true;
 	return true;
 }
 
@@ -79,7 +77,6 @@ device_list_from_json(const json_t *list, struct device_list *l)
 		l->uses_nat_port = !json_is_true(
 		    json_object_get(j, "FixedPort"));
 	}
-	l->unsaved = false;
 }
 
 json_t *

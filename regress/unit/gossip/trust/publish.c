@@ -91,6 +91,37 @@ all_records_take_effect_or_none(void **state)
 	assert_false(host_has(c, ADMIN, APP) || host_has(c, ADMIN, DB));
 }
 
+static const char *
+in_batch(unsigned id, struct record r)
+{
+	static char line[CONTROL_LINE_MAX];
+	char text[RECORD_BASE64];
+
+	snprintf(line, sizeof(line), "batch %u %s", id, record_str(&r, text));
+	return line;
+}
+
+static void
+a_command_publishes_only_its_own_records(void **state)
+{
+	struct mesh *m = mesh_of(ADMIN);
+
+	(void)state;
+	assert_true(mesh_stage(m, now_of(ADMIN),
+	    in_batch(1, expulsion_of("app")), refusal, sizeof(refusal)));
+	assert_true(mesh_stage(m, now_of(ADMIN),
+	    in_batch(2, expulsion_of("db")), refusal, sizeof(refusal)));
+	assert_true(publish(expulsion_of("first")));
+	run_for(c, 11 * SEC);
+	assert_true(host_has(c, ADMIN, APP) && host_has(c, ADMIN, DB));
+
+	assert_true(mesh_publish(m, now_of(ADMIN),
+	    in_batch(2, expulsion_of("second")), refusal, sizeof(refusal)));
+	run_for(c, 5 * SEC);
+	assert_true(host_has(c, ADMIN, APP));
+	assert_false(host_has(c, ADMIN, DB));
+}
+
 static void
 expel_takes_only_the_name_of_a_host(void **state)
 {
@@ -292,6 +323,7 @@ main(void)
 	    TEST(only_valid_signatures_count),
 	    TEST(an_outdated_record_is_refused),
 	    TEST(all_records_take_effect_or_none),
+	    TEST(a_command_publishes_only_its_own_records),
 	    TEST(expel_takes_only_the_name_of_a_host),
 	    TEST(an_expelled_host_cannot_expel),
 	    TEST(a_host_without_admin_key_takes_no_record),

@@ -1,0 +1,96 @@
+/*
+ * Collects the records of the administrator's commands, which arrive one on each connection
+ * to the control socket. A command numbers its batch, so that it never publishes the records
+ * of a different command that runs beside it, or was interrupted.
+ */
+#include <stdlib.h>
+
+#include "wesher/gossip/trust/trust_int.h"
+
+/* A command of 1.3 gives no number, so only a pause shows that it was interrupted. */
+#define UNNUMBERED_TIMEOUT (10 * US_PER_S)
+/* A suspended command must not find half of its batch gone, so only a lack of room ends one. */
+#define ABANDONED_TIMEOUT (60 * US_PER_S)
+
+void
+batch_clear(struct record_batch *b)
+{
+	free(b->v);
+	*b = (struct record_batch){0};
+}
+
+static uint32_t
+take_id(const char **text)
+{
+	unsigned long id;
+	char *end;
+
+	if (!skip_word(text, "batch "))
+		return 0;
+	id = strtoul(*text, &end, 10);
+	*text = end + strspn(end, " ");
+	return (uint32_t)id;
+}
+
+/* The first batch is for the commands without a number. Returns NULL if all are in use. */
+static struct record_batch *
+find_batch(struct publish *p, int64_t now, uint32_t id)
+{
+	struct record_batch *b = p->batches, *unused = NULL;
+
+	if (id == 0) {
+		if (now - b->used_at > UNNUMBERED_TIMEOUT)
+			batch_clear(b);
+		return b;
+	}
+	while (++b < p->batches + PUBLISH_COMMANDS_MAX) {
+		if (b->id == id)
+			return b;
+		if (b->n == 0)
+			unused = b;
+		else if (unused == NULL && now - b->used_at > ABANDONED_TIMEOUT)
+			unused = b;
+	}
+	if (unused != NULL) {
+		batch_clear(unused);
+		unused->id = id;
+	}
+	return unused;
+}
+
+/* Returns NULL, or why the record is refused. */
+static const char *
+append_record(struct record_batch *b, const char *text)
+{
+	struct record r, *more;
+
+	if (!record_parse(text, &r) || !is_of_administrator(&r))
+		return "expected a line of `wesher admit`";
+	if (b->n == RECORDS_TOTAL_MAX ||
+	    (more = reallocarray(b->v, b->n + 1, sizeof(r))) == NULL)
+		return "out of memory, or more records than a mesh can have";
+	b->v = more;
+	b->v[b->n++] = r;
+	return NULL;
+}
+
+struct record_batch *
+batch_add(
+    struct publish *p, int64_t now, const char *text, char *reply, size_t len)
+{
+	struct record_batch *b = find_batch(p, now, take_id(&text));
+	const char *why;
+
+	if (b == NULL) {
+		strlcpy(reply, "too many commands are waiting; try again", len);
+		return NULL;
+	}
+	if ((why = append_record(b, text)) != NULL) {
+		batch_clear(b);
+		strlcpy(reply, why, len);
+		return NULL;
+	}
+	b->used_at = now;
+	strlcpy(reply, "staged", len);
+	return b;
+}
