@@ -170,7 +170,14 @@ on_resolved(
 static int
 save_state(const struct state *s)
 {
-	return state_save(g.sandbox.root, STATE_FILE, s);
+	static bool may_have_previous = true;
+
+	if (state_save(g.sandbox.root, STATE_FILE, s) == -1)
+		return -1;
+	if (may_have_previous && !s->is_provisional)
+		(void)unlinkat(g.sandbox.root, STATE_PREVIOUS_FILE, 0);
+	may_have_previous = s->is_provisional;
+	return 0;
 }
 
 static void
@@ -440,8 +447,11 @@ start_in_sandbox(void)
 		fatalx("cannot keep the cluster key in guarded memory");
 	/* `wesher key` and the next start read the cluster key from the state
 	 * file. */
-	if (save_state(st) == -1)
+	if (save_state(st) == -1) {
+		if (g.conf.must_save)
+			fatal("cannot save the state in " STATE_DIR);
 		log_warn("cannot save the state and the cluster key");
+	}
 	g.mesh = mesh_new(&g.conf, &mesh_ops, st);
 	sodium_free(st);
 	if (g.mesh == NULL)

@@ -8,6 +8,7 @@
  */
 #include <sys/stat.h>
 
+#include <errno.h>
 #include <ifaddrs.h>
 #include <stdio.h>
 #include <string.h>
@@ -122,6 +123,18 @@ load_saved_state(const struct conf *conf, int root, struct state *st,
 	int err = state_load(root, STATE_FILE, st, why, whylen);
 
 	snprintf(path, PATH_MAX, STATE_DIR "/%s/" STATE_FILE, conf->interface);
+	/* Root has returned to the previous membership, so this process does too. */
+	if (st->is_provisional && !conf->is_provisional) {
+		if (state_restore_previous(root, st) == -1 && errno != ENOENT)
+			fatal("cannot return to the previous membership "
+			      "in " STATE_DIR);
+		state_clear(st);
+		err = state_load(root, STATE_FILE, st, why, whylen);
+		st->is_provisional = false;
+	}
+	if (err == STATE_OK && conf->is_provisional &&
+	    state_keep_previous(root, st) == -1)
+		fatal("cannot keep the present membership in " STATE_DIR);
 	if ((err == STATE_BAD || err == STATE_IO) &&
 	    (conf->nkeys > 0 || conf->invitation.is_set))
 		state_rename_bad_file(root, STATE_FILE, why, whylen);
@@ -217,6 +230,7 @@ start_state_choose_mesh(
 		sodium_memzero(&st->old, sizeof(st->old));
 		st->admission.time = 0;
 		st->has_key = false;
+		st->has_changed_mesh = true;
 	}
 	/* With a new cluster key this host is in a different mesh, so drop a
 	 * provisional id, and the members' claims to saved tunnels. */

@@ -40,12 +40,12 @@ begin_command(struct mesh *m, int64_t now, char *reply, size_t len)
 }
 
 bool
-mesh_save(
+mesh_joined(
     struct mesh *m, int64_t now, const char *none, char *reply, size_t len)
 {
 	(void)none;
 	m->self.now = now;
-	strlcpy(reply, self_save_now(&m->self) ? "saved" : "", len);
+	strlcpy(reply, save_as_final(m) ? "saved" : "", len);
 	return self_check_saved(&m->self, reply, len);
 }
 
@@ -250,6 +250,15 @@ mesh_device_check(
 {
 	return begin_command(m, now, reply, len) &&
 	       gateway_check(&m->routes, text, reply, len);
+}
+
+bool
+mesh_device_options(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len)
+{
+	(void)now;
+	device_describe_options(&m->routes, name, reply, len);
+	return true;
 }
 
 uint32_t

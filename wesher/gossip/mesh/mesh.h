@@ -128,8 +128,8 @@ bool mesh_join_now(
  */
 uint32_t mesh_rotate(
     struct mesh *m, int64_t now, const char *how, char *reply, size_t len);
-/* Write the state file at once. */
-bool mesh_save(
+/* `wesher up` has seen the membership work: make it final, and save the state. */
+bool mesh_joined(
     struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
 /* Would all members enforce an end date for that name? */
 bool mesh_date_check(
@@ -170,7 +170,11 @@ bool mesh_device_check(
 /* Ask about a packet: "MEMBER tcp|icmp ADDR PORT". Returns as mesh_rotate(). */
 uint32_t mesh_doctor_ask(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Add the device "KEY NAME" to this gateway. Returns as mesh_rotate(). */
+/* Reply with "options" and those that `wesher device add` had, or with "unknown". */
+bool mesh_device_options(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
+/* Add the device "KEY NAME [full|split [given] ENDPOINT]" to this gateway. Returns as
+ * mesh_rotate(). */
 uint32_t mesh_device_add(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 bool mesh_device_remove(

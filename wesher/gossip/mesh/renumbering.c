@@ -1,5 +1,5 @@
 /*
- * What a change of --overlay-net breaks. A device is reported until it has a new configuration.
+ * What a change of --overlay-net breaks. Each device gets its network noted, for routes/device_review.c.
  * A ticket's record does not name its network, so tickets are reported only until the next start.
  */
 #include <string.h>
@@ -43,16 +43,8 @@ is_open(const struct mesh *m, const struct record *ticket)
 void
 renumbering_report_problems(struct mesh *m)
 {
-	const struct saved_device *d = m->state.devices.v;
 	size_t i;
 
-	for (i = 0; i < m->state.devices.n; i++, d++)
-		if (d->overlay[0] != '\0' &&
-		    strcmp(d->overlay, m->state.overlay) != 0)
-			problem_report(&m->problems, PROBLEM_RENUMBERED,
-			    d->id.name,
-			    "its configuration is for the overlay network %s",
-			    d->overlay);
 	for (i = 0; i < m->old_tickets.n; i++)
 		if (is_open(m, m->old_tickets.v[i]))
 			problem_report(&m->problems, PROBLEM_RENUMBERED,

@@ -133,6 +133,22 @@ review_membership(struct mesh *m)
 	return JOIN_PROGRESS_JOINING;
 }
 
+/* A host can see the members although they refuse it, so only a tunnel proves a join. */
+static bool
+membership_works(const struct mesh *m)
+{
+	const struct member_table *t = swim_members(m->self.swim);
+	unsigned i;
+
+	if (m->progress != JOIN_PROGRESS_JOINED)
+		return false;
+	for (i = 0; i < t->n; i++)
+		if (is_other_online_member(t->list[i]) &&
+		    peers_connected(t->list[i]))
+			return true;
+	return false;
+}
+
 static void
 review_host_name(struct mesh *m)
 {
@@ -197,6 +213,8 @@ mesh_review_problems(struct mesh *m, int64_t now)
 	else if (m->addrs.underlay.announced.len == 0)
 		report_no_network(m);
 	if (m->self.swim != NULL) {
+		if (m->state.is_provisional && membership_works(m))
+			(void)save_as_final(m);
 		review_members(m);
 		end_dates_report_problems(&m->trust, &m->problems);
 	}

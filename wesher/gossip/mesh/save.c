@@ -201,6 +201,20 @@ save_now(struct mesh *m, int64_t now)
 	m->save.at = now + SAVE_RETRY_INTERVAL;
 }
 
+bool
+save_as_final(struct mesh *m)
+{
+	if (m->state.is_provisional && m->self.swim != NULL) {
+		log_info("the new membership works, so the previous one is "
+			 "discarded");
+		m->state.is_provisional = false;
+		/* The saved members may be those of a different mesh, so do not wait for them. */
+		if (!m->join.reconnect.missing_failed)
+			reconnect_fail_missing(&m->join);
+	}
+	return self_save_now(&m->self);
+}
+
 void
 save_hook(void *arg, enum save_when when)
 {

@@ -185,15 +185,17 @@ static const char *
 add_at_free_addr(struct routes *routes, unsigned attempt)
 {
 	struct offered_device *id = &routes->gateway.adding;
+	struct device_list *l = &routes->state->devices;
 
 	for (; attempt < CANDIDATES_MAX; attempt++) {
 		id->attempt = (uint8_t)attempt;
 		if (!is_addr_free(routes, id))
 			continue;
 		routes_changed(routes);
-		return device_list_add(&routes->state->devices, id)
-			   ? NULL
-			   : "out of memory";
+		if (!device_list_add(l, id))
+			return "out of memory";
+		l->v[l->n - 1].settings = routes->gateway.settings;
+		return NULL;
 	}
 	return "all overlay addresses of that name are taken: choose a "
 	       "different name";
@@ -204,11 +206,18 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 {
 	struct gateway *g = &routes->gateway;
 	struct offered_device id = {0};
-	const char *why, *name = base64_take(id.key, WG_KEY_LEN, text);
+	const char *why, *rest = base64_take(id.key, WG_KEY_LEN, text);
+	struct device_settings settings = {0};
+	char name[NAME_MAX_LEN + 1];
 	enum admission_status s;
 
-	if (name == NULL || *name++ != ' ')
+	if (rest == NULL || *rest++ != ' ')
 		return REFUSE(reply, len, "expected a public key and a name");
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(rest, " "), rest);
+	if ((rest = strchr(rest, ' ')) != NULL &&
+	    !device_settings_parse(routes, rest + 1, &settings))
+		return REFUSE(reply, len,
+		    "expected a name, full or split, and an endpoint");
 	if (!routes->conf->ranges.is_gateway)
 		return REFUSE(reply, len, NO_GATEWAY);
 	if (g->command != 0)
@@ -226,6 +235,7 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 		return REFUSE(
 		    reply, len, "cannot add %s: a member has its key", name);
 	g->adding = id;
+	g->settings = settings;
 	if ((why = add_at_free_addr(routes, 0)) != NULL)
 		return REFUSE(reply, len, "%s", why);
 	return g->command = self_command_id(routes->self);

@@ -57,6 +57,14 @@ void devices_update(struct routes *routes);
 /* Returns true if the result answers a request for a device. */
 bool devices_result(struct routes *routes, const struct policy_result *r);
 
+/* device_review.c */
+
+/* Fill s from "full|split [given] ENDPOINT" and this host's settings. */
+bool device_settings_parse(
+    const struct routes *routes, const char *text, struct device_settings *s);
+/* Report this host's devices whose configuration a change has broken. */
+void device_review(const struct routes *routes, struct problems *list);
+
 /* gateway.c */
 
 /* wesher-policy has answered about a device. Returns true if the device is

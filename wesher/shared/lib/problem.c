@@ -47,7 +47,7 @@ set_cause(struct problem *p, const char *fmt, va_list ap)
 	if (p == NULL)
 		return;
 	p->is_reported = true;
-	p->culprit[0] = '\0';
+	p->culprit[0] = p->remedy[0] = '\0';
 	vsnprintf(p->cause, sizeof(p->cause), fmt, ap);
 }
 
@@ -70,6 +70,20 @@ problem_blame(struct problems *list, enum problem_code code,
 
 	if (p != NULL)
 		strlcpy(p->culprit, culprit, sizeof(p->culprit));
+}
+
+void
+problem_advise(struct problems *list, enum problem_code code,
+    const char *subject, const char *fmt, ...)
+{
+	struct problem *p = find_or_append(&list->v, &list->n, code, subject);
+	va_list ap;
+
+	if (p == NULL)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(p->remedy, sizeof(p->remedy), fmt, ap);
+	va_end(ap);
 }
 
 void

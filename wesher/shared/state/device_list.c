@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "wesher/shared/lib/lib.h"
 #include "wesher/shared/state/state_int.h"
 
 void
@@ -51,6 +52,41 @@ device_list_find(const struct device_list *l, const uint8_t key[WG_KEY_LEN])
 	return NULL;
 }
 
+/* The endpoint becomes part of a command that root is advised to run, so it is checked. */
+static void
+settings_from_json(const json_t *j, struct device_settings *s)
+{
+	const json_int_t port = json_integer_value(json_object_get(j, "Port"));
+	const char *endpoint = json_string_value(
+	    json_object_get(j, "Endpoint"));
+	const char *addr = json_string_value(json_object_get(j, "OwnAddr"));
+	char host[CONF_JOINLEN];
+
+	if (port < 1 || port > UINT16_MAX ||
+	    !state_get_bytes(j, "GatewayKey", s->gateway_key, WG_KEY_LEN))
+		return;
+	s->port = (uint16_t)port;
+	s->is_full_tunnel = json_is_true(json_object_get(j, "FullTunnel"));
+	s->has_dns = json_is_true(json_object_get(j, "DNS"));
+	if (endpoint != NULL &&
+	    host_port_parse(endpoint, host, sizeof(host), &(uint16_t){0}))
+		strlcpy(s->endpoint, endpoint, sizeof(s->endpoint));
+	if (addr == NULL || ipaddr_parse(addr, &s->own_addr) == -1)
+		s->own_addr = (struct ipaddr){0};
+}
+
+static json_t *
+settings_to_json(const struct device_settings *s)
+{
+	if (s->port == 0)
+		return NULL;
+	return json_pack("{s:i, s:o, s:s, s:s, s:b, s:b}", "Port", s->port,
+	    "GatewayKey", state_put_bytes(s->gateway_key, WG_KEY_LEN),
+	    "Endpoint", s->endpoint, "OwnAddr",
+	    s->own_addr.len != 0 ? IPADDR_STR(&s->own_addr) : "", "FullTunnel",
+	    s->is_full_tunnel, "DNS", s->has_dns);
+}
+
 void
 device_list_from_json(const json_t *list, struct device_list *l)
 {
@@ -72,6 +108,8 @@ device_list_from_json(const json_t *list, struct device_list *l)
 		if (!device_list_add(l, &d))
 			continue;
 		state_get_overlay(j, l->v[l->n - 1].overlay);
+		settings_from_json(
+		    json_object_get(j, "Settings"), &l->v[l->n - 1].settings);
 		state_get_ipport(
 		    json_object_get(j, "Endpoint"), &l->v[l->n - 1].endpoint);
 		l->uses_nat_port = !json_is_true(
@@ -87,11 +125,12 @@ device_list_to_json(const struct device_list *l)
 
 	for (i = 0; i < l->n; i++)
 		(void)json_array_append_new(list,
-		    json_pack("{s:s, s:i, s:o, s:b, s:o*, s:s}", "Name",
+		    json_pack("{s:s, s:i, s:o, s:b, s:o*, s:s, s:o*}", "Name",
 			l->v[i].id.name, "Attempt", l->v[i].id.attempt,
 			"PubKey", state_put_bytes(l->v[i].id.key, WG_KEY_LEN),
 			"FixedPort", !l->uses_nat_port, "Endpoint",
 			state_put_ipport(&l->v[i].endpoint), "OverlayNet",
-			l->v[i].overlay));
+			l->v[i].overlay, "Settings",
+			settings_to_json(&l->v[i].settings)));
 	return list;
 }

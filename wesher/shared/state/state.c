@@ -385,6 +385,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 {
 	const json_t *key = json_object_get(j, "ClusterKey"),
 		     *nodes = json_object_get(j, "Nodes"),
+		     *machine = json_object_get(j, "Machine"),
 		     *attempt = json_object_get(j, "Attempt");
 
 	if (key == NULL && nodes == NULL)
@@ -416,6 +417,12 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);
 	get_node_lists(nodes, json_object_get(j, "Failed"), s);
 	state_get_overlay(j, s->overlay);
+	if (json_is_string(machine))
+		strlcpy(
+		    s->machine, json_string_value(machine), sizeof(s->machine));
+	s->is_provisional = json_is_true(json_object_get(j, "Provisional"));
+	s->has_changed_mesh = s->is_provisional &&
+			      json_is_true(json_object_get(j, "ChangedMesh"));
 	get_upgraded_as(json_object_get(j, "UpgradedAs"), s);
 	get_nameless(json_object_get(j, "Nameless"), &s->unreachable);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);

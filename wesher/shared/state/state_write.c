@@ -289,6 +289,10 @@ format_rest(const struct state *s)
 	    "SealedByAll", put_number(s->usage.all));
 	char *text;
 
+	if (s->is_provisional) {
+		set_key(j, "Provisional", json_true());
+		set_key(j, "ChangedMesh", json_boolean(s->has_changed_mesh));
+	}
 	if (s->machine[0] != '\0')
 		set_key(j, "Machine", json_text(s->machine));
 	if (s->overlay[0] != '\0')

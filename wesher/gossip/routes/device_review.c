@@ -1,0 +1,195 @@
+/*
+ * What this gateway has printed for each device, and whether that still works. Nothing updates
+ * the configuration in a phone. A handshake proves little either, since WireGuard follows a
+ * gateway that has moved, but only until the phone's tunnel is turned off. So a device is
+ * reported until it has a new configuration.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "wesher/gossip/routes/routes_int.h"
+
+#define OPTIONS_SIZE (CONF_JOINLEN + 32)
+
+static bool
+is_own_addr(const struct routes *routes, const struct ipaddr *a)
+{
+	const struct underlay *u = &routes->addrs->underlay;
+
+	return ipaddr_eq(a, &u->announced) || ipaddr_eq(a, &u->observed) ||
+	       local_addr_is_own(&u->net, a);
+}
+
+bool
+device_settings_parse(
+    const struct routes *routes, const char *text, struct device_settings *s)
+{
+	char host[CONF_JOINLEN];
+	struct ipaddr a;
+	uint16_t port;
+	bool is_given;
+
+	*s = (struct device_settings){.port = routes->conf->wireguard_port,
+	    .has_dns = !routes->conf->ranges.no_dns};
+	memcpy(s->gateway_key, routes->self->id.wireguard, WG_KEY_LEN);
+	s->is_full_tunnel = skip_word(&text, "full ");
+	if (!s->is_full_tunnel && !skip_word(&text, "split "))
+		return false;
+	is_given = skip_word(&text, "given ");
+	if (!host_port_parse(text, host, sizeof(host), &port))
+		return false;
+	if (is_given)
+		strlcpy(s->endpoint, text, sizeof(s->endpoint));
+	if (ipaddr_parse(host, &a) == 0 && is_own_addr(routes, &a))
+		s->own_addr = a;
+	return true;
+}
+
+/* A shell takes the brackets of an IPv6 address for a pattern. */
+static void
+format_options(const struct device_settings *s, char out[OPTIONS_SIZE])
+{
+	const char *quote = s->endpoint[0] == '[' ? "'" : "";
+
+	snprintf(out, OPTIONS_SIZE, "%s%s%s%s%s",
+	    s->is_full_tunnel ? " --full-tunnel" : "",
+	    s->endpoint[0] != '\0' ? " --endpoint " : "", quote, s->endpoint,
+	    quote);
+}
+
+void
+device_describe_options(
+    const struct routes *routes, const char *name, char *reply, size_t len)
+{
+	const struct device_list *l = &routes->state->devices;
+	char options[OPTIONS_SIZE];
+	size_t i;
+
+	strlcpy(reply, "unknown", len);
+	for (i = 0; i < l->n; i++)
+		if (strcasecmp(l->v[i].id.name, name) == 0 &&
+		    l->v[i].settings.port != 0) {
+			format_options(&l->v[i].settings, options);
+			snprintf(reply, len, "options%s", options);
+		}
+}
+
+static bool
+has_lost_addr(const struct routes *routes, const struct ipaddr *a)
+{
+	const struct ipaddr *present = underlay_reachable_addr(routes->addrs);
+
+	if (a->len == 0 || is_own_addr(routes, a))
+		return false;
+	/* Behind NAT, a host knows its public address only while a member sees it. */
+	return ipaddr_is_private(a) ||
+	       (present->len == a->len && !ipaddr_is_private(present));
+}
+
+static bool
+lacks_exit_node(const struct routes *routes, const struct device_settings *s)
+{
+	const struct route_options *r = &routes->conf->ranges;
+
+	return s->is_full_tunnel && !r->is_exit_node && !r->uses_exit_node;
+}
+
+/* Returns false, with the reason in why, if the device needs a new configuration. */
+static bool
+check_configuration(const struct routes *routes, const struct saved_device *d,
+    char *why, size_t len)
+{
+	const struct device_settings *s = &d->settings;
+
+	if (d->overlay[0] != '\0' &&
+	    strcmp(d->overlay, routes->state->overlay) != 0)
+		return REFUSE(
+		    why, len, "is for the overlay network %s", d->overlay);
+	if (s->port == 0)
+		return true;
+	if (memcmp(s->gateway_key, routes->self->id.wireguard, WG_KEY_LEN) != 0)
+		return REFUSE(
+		    why, len, "has a former WireGuard key of this host");
+	if (s->port != routes->conf->wireguard_port)
+		return REFUSE(why, len,
+		    "is for WireGuard port %u, but this host uses %u", s->port,
+		    routes->conf->wireguard_port);
+	if (has_lost_addr(routes, &s->own_addr))
+		return REFUSE(why, len,
+		    "calls %s, a former address of this host",
+		    IPADDR_STR(&s->own_addr));
+	if (lacks_exit_node(routes, s))
+		return REFUSE(why, len,
+		    "has a full tunnel, but this host neither is nor uses an "
+		    "exit node");
+	if (s->has_dns && routes->conf->ranges.no_dns)
+		return REFUSE(why, len,
+		    "has this host as its nameserver, which --dns none turns "
+		    "off");
+	return true;
+}
+
+/* The options of a new configuration are the saved ones, except those that cannot work. */
+static struct device_settings
+working_settings(const struct routes *routes, struct device_settings s)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+
+	if (lacks_exit_node(routes, &s))
+		s.is_full_tunnel = false;
+	if (has_lost_addr(routes, &s.own_addr))
+		s.endpoint[0] = '\0';
+	else if (s.port != routes->conf->wireguard_port &&
+		 host_port_parse(s.endpoint, host, sizeof(host), &port) &&
+		 port == s.port)
+		strlcpy(s.endpoint, host, sizeof(s.endpoint));
+	return s;
+}
+
+static void
+advise_replacement(const struct routes *routes, const struct saved_device *d,
+    struct problems *list)
+{
+	const struct device_settings s = working_settings(routes, d->settings);
+	const char *name = d->id.name;
+	const uint32_t date = end_date_of(routes->trust, name, 0);
+	const long long minutes = (date - self_wall(routes->self)) / 60 + 1;
+	char options[OPTIONS_SIZE], interface[32] = "", lifetime[32] = "";
+
+	format_options(&s, options);
+	if (strcmp(routes->conf->interface, DEF_INTERFACE) != 0)
+		snprintf(interface, sizeof(interface), " --interface %s",
+		    routes->conf->interface);
+	if (date != END_DATE_NEVER && minutes > 0)
+		snprintf(lifetime, sizeof(lifetime), " --for %lldm", minutes);
+	if (routes->trust->admins.n > 0)
+		problem_advise(list, PROBLEM_RENUMBERED, name,
+		    "Undo that change, or give the device a new configuration "
+		    "with `wesher device add %s --replace%s%s%s`.",
+		    name, options, lifetime, interface);
+	else
+		problem_advise(list, PROBLEM_RENUMBERED, name,
+		    "Undo that change, or give the device a new configuration "
+		    "with `wesher device remove %s%s` and `wesher device add "
+		    "%s%s%s`.",
+		    name, interface, name, options, interface);
+}
+
+void
+device_review(const struct routes *routes, struct problems *list)
+{
+	const struct device_list *l = &routes->state->devices;
+	char why[PROBLEM_CAUSE_SIZE];
+	size_t i;
+
+	for (i = 0; i < l->n; i++) {
+		if (check_configuration(routes, &l->v[i], why, sizeof(why)))
+			continue;
+		problem_report(list, PROBLEM_RENUMBERED, l->v[i].id.name,
+		    "its configuration %s", why);
+		if (l->v[i].settings.port != 0)
+			advise_replacement(routes, &l->v[i], list);
+	}
+}
