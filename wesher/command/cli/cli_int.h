@@ -44,10 +44,9 @@ int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
 
 /* Get the settings that set or up were given. Returns whether there are any. */
 bool edits_from_options(const struct options *o, struct settings *edits);
-void
-warn_of_side_effects(const struct change *ch, const struct settings *edits);
-/* Do the work of `wesher set`. Returns its exit status. */
-int set_settings(const char *interface, const struct settings *edits);
+void warn_of_side_effects(const struct change *ch);
+/* Do the work of `wesher set` for one option. Returns its exit status. */
+int set_setting(const char *interface, enum opt_id id, const char *value);
 /* May a different command change this setting? Only if the operator has not set it, and
  * wesher can restart the daemon without applying any other edit. */
 bool may_set_implicitly(const char *interface, enum opt_id setting);
@@ -55,6 +54,17 @@ bool may_set_implicitly(const char *interface, enum opt_id setting);
 void choose_interface(struct conf *c, const struct options *o);
 /* What a command in an advice needs in order to mean this mesh; "" for the default. */
 const char *interface_option(const char *interface);
+
+/* new_mesh.c: the part of `wesher up` for --new-mesh. The checks return 0 or -1. */
+
+/* After change_read(), find out whether the command only repeats an earlier one. Otherwise set
+ * ch->options.new_mesh, and give the next start a cluster key. */
+int new_mesh_begin(
+    struct change *ch, const struct options *o, struct settings *edits);
+/* After the checks, get the administrator's key. */
+int new_mesh_prepare(struct change *ch, const struct options *o);
+/* Admit this host if that is still missing, and say what to do next. */
+int new_mesh_finish(struct change *ch);
 
 /* device_admission.c */
 
@@ -70,6 +80,8 @@ struct new_device {
 	char host[CONF_JOINLEN];
 	uint16_t port; /* 0 means this host's WireGuard port. */
 	bool full_tunnel;
+	/* The answer to device-options; NULL from a daemon of 1.3, which saves no options. */
+	const char *earlier_options;
 	struct device_report report;
 };
 

@@ -18,29 +18,17 @@ struct row {
 	const char *running; /* the daemon's value, if is_pending */
 };
 
-/* Root's files keep the settings of an invitation, and the administrators. */
+/* An invitation also names the settings that its mesh has never changed. */
 static void
-add_saved(struct row rows[NOPTS], const char *interface)
+hide_saved_defaults(struct settings *saved)
 {
-	struct options none = {.only_check = true};
-	struct conf defaults, saved;
+	struct conf defaults;
 	enum opt_id id;
 
 	conf_defaults(&defaults);
-	saved = defaults;
-	strlcpy(saved.interface, interface, sizeof(saved.interface));
-	(void)invitation_apply(&saved, &none, NULL);
-	saved_admins_predict(&saved, false);
 	for (id = 0; id < NOPTS; id++)
-		if (rows[id].value == NULL && !value_eq(opt_format(id, &saved),
-						  opt_format(id, &defaults))) {
-			rows[id].value = opt_format(id, &saved);
-			rows[id].source = "saved";
-		}
-	if (rows[O_JOIN].value == NULL && none.invited.join != NULL) {
-		rows[O_JOIN].value = none.invited.join;
-		rows[O_JOIN].source = "saved";
-	}
+		if (value_eq(saved->value[id], opt_format(id, &defaults)))
+			saved->value[id] = NULL;
 }
 
 static struct row
@@ -59,7 +47,8 @@ make_row(const struct instance *d, const struct sources *s, enum opt_id id)
 	else if (source == SOURCE_ENVIRONMENT && d->owner == OWNER_SYSTEMD)
 		r.place = d->unit.origin[id];
 	/* An older release has not read the file. */
-	r.is_pending |= d->is_running && !d->has_record && r.value != NULL;
+	r.is_pending |= d->is_running && !d->has_record &&
+			sources_given(s, id) != NULL;
 	return r;
 }
 
@@ -152,10 +141,11 @@ config_main(struct conf *c, const struct options *o)
 	/* Without a daemon or a unit, the next start is one from this shell. */
 	if (!d.is_running && d.owner == OWNER_COMMAND)
 		variables_of_process(&s.variables);
+	sources_load_saved(&s, c->interface, NULL);
+	hide_saved_defaults(&s.saved);
 	for (id = 0; id < NOPTS; id++)
 		if (opt_is_setting(id))
 			rows[id] = make_row(&d, &s, id);
-	add_saved(rows, c->interface);
 	note_kernel_rename(&rows[O_HOSTNAME], &d);
 	/* A variable may hold a key by mistake, in place of a file's name. */
 	for (id = 0; o->report && id < NOPTS; id++)

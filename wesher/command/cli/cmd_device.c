@@ -69,6 +69,28 @@ warn_of_rules(const struct session *s, const struct new_device *d)
 		    device.name);
 }
 
+static void
+warn_of_dropped_options(const struct options *o, const struct new_device *d)
+{
+	const char *earlier = d->earlier_options, *endpoint;
+
+	if (earlier == NULL || value_eq(earlier, "unknown")) {
+		if (!o->full_tunnel || o->endpoint == NULL)
+			log_warnx("earlier options are not kept: the device "
+				  "calls %s, "
+				  "and its internet traffic %s the tunnel",
+			    d->host, o->full_tunnel ? "takes" : "bypasses");
+		return;
+	}
+	if (!o->full_tunnel && strstr(earlier, " --full-tunnel") != NULL)
+		log_warnx("--replace drops --full-tunnel: the device's "
+			  "internet traffic bypasses the tunnel");
+	if (o->endpoint == NULL &&
+	    (endpoint = strstr(earlier, " --endpoint ")) != NULL)
+		log_warnx("--replace drops%s: the device calls %s", endpoint,
+		    d->host);
+}
+
 /* If the configuration cannot be printed, nobody has the key, so the device is removed
  * again. */
 static int
@@ -86,10 +108,8 @@ deliver_configuration(const struct session *s, const struct new_device *d)
 	if (s->host.nown_addrs == 0)
 		warn_of_nat(d);
 	warn_of_rules(s, d);
-	if (o->replace && (!o->full_tunnel || o->endpoint == NULL))
-		log_warnx("earlier options are not kept: the device calls %s, "
-			  "and its internet traffic %s the tunnel",
-		    d->host, o->full_tunnel ? "takes" : "bypasses");
+	if (o->replace)
+		warn_of_dropped_options(o, d);
 	if (o->full_tunnel && d->report.dns.ip.len == 0)
 		log_warnx(
 		    "the device may not reach its nameserver through the "
@@ -125,12 +145,27 @@ check_device(const struct conf *c, const struct options *o,
 	return ret;
 }
 
+/* Returns what the gateway is to remember, as the end of the command device-add. */
+static const char *
+settings_for_gateway(const struct options *o, const struct new_device *d)
+{
+	const char *kind = o->full_tunnel ? "full" : "split";
+
+	if (d->earlier_options == NULL)
+		return "";
+	if (o->endpoint != NULL)
+		return pool_printf(" %s given %s", kind, o->endpoint);
+	return pool_printf(" %s %s", kind, d->host);
+}
+
 static int
 create_device(struct session *s, struct new_device *d)
 {
 	char line[CONTROL_LINE_MAX];
 	int ret;
 
+	d->earlier_options = proxy_try(
+	    &s->proxy, pool_printf("device-options %s", s->o->name));
 	wgkey_make(d->secret);
 	(void)crypto_scalarmult_base(d->id.wireguard, d->secret);
 	if (this_host_key(s->proxy.interface, d->id.signing) == -1)
@@ -140,43 +175,66 @@ create_device(struct session *s, struct new_device *d)
 		  : proxy_host(&s->proxy, &s->host);
 	if (ret != 0)
 		return ret;
-	snprintf(line, sizeof(line), "device-add %s %s",
-	    KEY_STR(d->id.wireguard), s->o->name);
+	snprintf(line, sizeof(line), "device-add %s %s%s",
+	    KEY_STR(d->id.wireguard), s->o->name,
+	    settings_for_gateway(s->o, d));
 	ret = proxy_device(&s->proxy, line, &d->report);
 	return ret != 0 ? ret : deliver_configuration(s, d);
 }
 
-/* The restart and the proxy are forks of this process, so the device's key is made after both. */
+/* A restart and the proxy are forks of this process, so the device's key exists only in here. */
+static int
+add_to_gateway(
+    const struct conf *c, const struct options *o, struct new_device *d)
+{
+	struct session s = {.o = o, .proxy.fd = -1};
+	int ret;
+
+	if (proxy_start(&s.proxy, c, o, true) == -1)
+		return 2;
+	ret = create_device(&s, d);
+	session_end(&s);
+	sodium_memzero(d, sizeof(*d));
+	return ret;
+}
+
+static int
+add_first_device(
+    const struct conf *c, const struct options *o, struct new_device *d)
+{
+	int ret;
+
+	fprintf(stderr,
+	    "making this host a gateway, as `wesher set --gateway%s` "
+	    "does\n",
+	    interface_option(c->interface));
+	if (set_setting(c->interface, O_GATEWAY, "true") == CHANGE_FAILED)
+		return 1;
+	/* Only a gateway knows whether it lacks a sysctl. */
+	if ((ret = check_device(c, o, d, false)) == 0)
+		ret = add_to_gateway(c, o, d);
+	/* A different command may have added a device meanwhile. */
+	if (ret != 0 &&
+	    !(saved_state_inspect(c, d, sizeof(*d)) & SAVED_HAS_DEVICES)) {
+		fputs("no device was added: turning the gateway off again\n",
+		    stderr);
+		(void)set_setting(c->interface, O_GATEWAY, "");
+	}
+	return ret;
+}
+
 static int
 add_device(const struct conf *c, const struct options *o)
 {
 	const bool enables_gateway = may_set_implicitly(
 	    c->interface, O_GATEWAY);
 	struct new_device d = {.full_tunnel = o->full_tunnel};
-	struct session s = {.o = o, .proxy.fd = -1};
 	int ret;
 
 	if ((ret = check_device(c, o, &d, enables_gateway)) != 0)
 		return ret;
-	if (enables_gateway) {
-		fprintf(stderr,
-		    "making this host a gateway, as `wesher set --gateway%s` "
-		    "does\n",
-		    interface_option(c->interface));
-		if (set_settings(c->interface,
-			&(struct settings){.value[O_GATEWAY] = "true"}) ==
-		    CHANGE_FAILED)
-			return 1;
-		/* Only a gateway knows whether it lacks a sysctl. */
-		if ((ret = check_device(c, o, &d, false)) != 0)
-			return ret;
-	}
-	if (proxy_start(&s.proxy, c, o, true) == -1)
-		return 2;
-	ret = create_device(&s, &d);
-	session_end(&s);
-	sodium_memzero(&d, sizeof(d));
-	return ret;
+	return enables_gateway ? add_first_device(c, o, &d)
+			       : add_to_gateway(c, o, &d);
 }
 
 /* An expulsion needs the passphrase and replaces the cluster key, so it is only advised. */

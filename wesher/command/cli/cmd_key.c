@@ -29,9 +29,9 @@ new_wireguard(const struct conf *c)
 	/* Otherwise the next start would roll back to the current key. */
 	start_undo_recover(c->interface);
 	if (pidfile_is_held(c->interface))
-		log_warnx("%s: the running daemon keeps its WireGuard key; "
-			  "restart it to use the new one, which `wesher set` "
-			  "also does",
+		log_warnx(
+		    "%s: the running daemon keeps its WireGuard key; "
+		    "to use the new one, run `wesher down` and `wesher up`",
 		    c->interface);
 	else
 		warn_of_other_mesh(c->interface);

@@ -92,7 +92,7 @@ warn_of_unsaved(const struct sources *s)
 	enum opt_id id;
 
 	for (id = 0; id < NOPTS; id++)
-		if (is_lost_at_end(id) && sources_value(s, id) != NULL &&
+		if (is_lost_at_end(id) && sources_given(s, id) != NULL &&
 		    !value_eq(sources_value(s, id), s->file.settings.value[id]))
 			log_warnx("--%s %s is not saved; give it again at the "
 				  "next start",
@@ -149,7 +149,9 @@ keep_settings(struct change *ch)
 static void
 delete_file(const char *path)
 {
-	if (remove(path) == -1 && errno != ENOENT)
+	if (remove(path) == 0)
+		file_sync_parent(path);
+	else if (errno != ENOENT)
 		fatal("cannot delete %s", path);
 }
 
@@ -173,6 +175,7 @@ purge(const struct instance *d)
 	rollback_clear(name);
 	delete_file(config_path(name, MEMBER_SUFFIX));
 	delete_file(config_path(name, ".conf.rejected"));
+	delete_file(config_path(name, ".conf.tmp~"));
 	delete_file(config_path(name, ".conf"));
 	if (!settings_eq(&d->unit.variables, &(struct settings){0}))
 		log_warnx("the unit's variables stay: see `wesher config`");
@@ -206,7 +209,9 @@ down_main(struct conf *c, const struct options *o)
 		log_warnx("the daemon's flags are not saved; if a supervisor "
 			  "runs it, disable the service there");
 	strlcpy(ch.conf.user, c->user, sizeof(ch.conf.user));
-	if (ch.options.next.invitation[0] != '\0' &&
+	/* The question also makes the daemon notice that a new membership works. */
+	if ((ch.options.next.invitation[0] != '\0' ||
+		start_undo_has_previous(c->interface)) &&
 	    (health_get(&ch) & HEALTH_JOINED))
 		next_start_forget_invitation(c->interface);
 	stays_enabled = d->unit.name != NULL && d->unit.is_enabled &&
@@ -220,6 +225,8 @@ down_main(struct conf *c, const struct options *o)
 		(void)tell_members_after_stop(c);
 	if (o->purge)
 		purge(d);
+	else if (previous_restore(&ch) == -1)
+		return 1;
 	c->no_etc_hosts = hosts_each_entry(c->interface, NULL) == HAS_NO_ENTRY;
 	return remove_leftovers(c, o);
 }

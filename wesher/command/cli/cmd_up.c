@@ -12,9 +12,6 @@
 
 #include "wesher/command/cli/cli_int.h"
 
-#define RELAY_PORT_FIRST 51900
-#define RELAY_PORT_COUNT 50
-
 static void
 move_keys(struct conf *c, struct next_start *n)
 {
@@ -47,28 +44,17 @@ read_secret(struct change *ch, struct conf *c, const struct options *o)
 	    cluster_key_file_read(c, &ch->options, NULL, err, sizeof(err)) ==
 		-1)
 		return ERROR(-1, "%s", err);
-	if (o->new_mesh && c->nkeys == 0)
-		randombytes_buf(c->keys[c->nkeys++], CLUSTER_KEY_LEN);
 	move_keys(c, n);
 	n->init = c->init;
 	ch->has_next = n->init || next_start_has_secret(n);
 	return 0;
 }
 
-/* A different mesh of this host may have the first range. */
-static const char *
-choose_relay_ports(void)
-{
-	const unsigned first = free_port(RELAY_PORT_FIRST, RELAY_PORT_COUNT);
-
-	return pool_printf("%u-%u", first, first + RELAY_PORT_COUNT - 1);
-}
-
 /* A name or an administrator's key of earlier settings must not beat the invitation. */
 static void
 drop_contradicted(struct change *ch, struct settings *edits, enum opt_id id)
 {
-	const char *old = sources_value(&ch->options.sources, id);
+	const char *old = sources_given(&ch->options.sources, id);
 	char text[INVITATION_MAX];
 	struct conf inv;
 
@@ -88,7 +74,6 @@ add_implied_edits(
 {
 	struct sources *s = &ch->options.sources;
 
-	(void)config_parse(&s->file);
 	/* A key of earlier settings must not come back at a later start. */
 	if (ch->has_next && next_start_has_secret(&ch->options.next))
 		edits->value[O_CLUSTER_KEY] = edits->value[O_CLUSTER_KEY_FILE] =
@@ -101,22 +86,6 @@ add_implied_edits(
 		drop_contradicted(ch, edits, O_HOSTNAME);
 		drop_contradicted(ch, edits, O_ADMIN_KEY);
 	}
-	if (!o->new_mesh)
-		return;
-	edits->value[O_JOIN] = "";
-	if (edits->value[O_RELAY] == NULL &&
-	    sources_value(s, O_RELAY) == NULL &&
-	    config_why_read_only(&s->file) == NULL)
-		edits->value[O_RELAY] = choose_relay_ports();
-}
-
-/* A bare `wesher` founds such a mesh, also for somebody who only wanted to see the help. */
-static bool
-is_unused_mesh(struct change *ch, unsigned saved)
-{
-	return (saved & SAVED_IS_UNUSED) &&
-	       !saved_admins_exist(ch->conf.interface) &&
-	       !(health_get(ch) & HEALTH_JOINED);
 }
 
 static int
@@ -127,14 +96,6 @@ check_mesh(struct change *ch, const struct options *o)
 	const bool has_mesh = ch->daemon.is_running ||
 			      ((saved & SAVED_EXISTS) && !c->init);
 
-	if (o->new_mesh && has_mesh && !is_unused_mesh(ch, saved))
-		return ERROR(-1,
-		    "--new-mesh: this host is already in a mesh; to discard "
-		    "that one, run `wesher down`, and add --init");
-	if (o->new_mesh && ch->options.given[O_ADMISSION] &&
-	    c->admission == ADMISSION_OFF)
-		return ERROR(
-		    -1, "--new-mesh cannot be used with --admission off");
 	if (c->init && !o->new_mesh && !c->invitation.is_set && c->nkeys == 0)
 		return ERROR(-1,
 		    "--init discards the cluster key: also give "
@@ -149,41 +110,56 @@ check_mesh(struct change *ch, const struct options *o)
 	return 0;
 }
 
-/* Ask for the passphrase before the start, so that a mistake leaves no half-made mesh. */
-static int
-prepare_admin_key(struct change *ch, const struct options *o)
+static unsigned
+has_other_machine_name(const struct state *s, const void *name)
 {
-	struct admin_key *k = &ch->session.key;
-	struct next_start *n = &ch->options.next;
-
-	if (access(o->admin_file, F_OK) == -1 &&
-	    !ch->options.given[O_ADMIN_KEY]) {
-		if (admin_create(k, o) == -1)
-			return -1;
-	} else if (admin_key_find(k, o, &ch->conf.admins) == -1 ||
-		   session_unlock(&ch->session) != 0)
-		return -1;
-	if (ch->options.given[O_ADMIN_KEY] &&
-	    !admins_have(&ch->conf.admins, k->pub))
-		return ERROR(-1,
-		    "--admin-key lacks the key of --admin-file; add "
-		    "it, or give --admin-key=");
-	key_str(k->pub, n->admins);
-	return 0;
+	return s->machine[0] != '\0' && strcmp(s->machine, name) != 0;
 }
 
-/* This comes before the passphrase, while a different choice costs nothing. */
-static void
-show_overlay(const struct ipnet *overlay)
+static bool
+takes_new_name(struct change *ch)
 {
-	const struct ipnet used = kernel_route_within(overlay);
+	const struct conf *c = &ch->conf;
+	const char *pinned = sources_given(&ch->earlier, O_HOSTNAME);
+	char name[NAME_MAX_LEN + 1];
+	struct invited_file invited;
 
-	fprintf(stderr, "the overlay network is %s\n", IPNET_STR(overlay));
-	if (used.ip.len != 0)
-		log_warnx("this host has a route to %s, whose hosts members "
-			  "can hide; consider a smaller, unused --overlay-net, "
-			  "such as 172.28.0.0/16",
-		    IPNET_STR(&used));
+	if (saved_names_get_signed(c->interface, name))
+		return !value_eq(name, c->hostname);
+	invited_file_load(c->interface, &invited);
+	if (c->invitation.is_set && invited.name[0] != '\0')
+		return !value_eq(invited.name, c->hostname);
+	if (pinned != NULL)
+		return !value_eq(pinned, c->hostname);
+	if (sources_origin(&ch->options.sources, O_HOSTNAME) == SOURCE_SAVED &&
+	    !c->invitation.is_new)
+		return false;
+	return saved_state_ask(c, ch, sizeof(*ch), has_other_machine_name,
+		   pool_printf("%s", c->hostname)) == 1;
+}
+
+/* Only the user knows whether this is the renamed host, or a copy that would take its addresses. */
+static int
+check_inherited_addresses(struct change *ch, const struct settings *edits)
+{
+	static const enum opt_id ids[] = {O_OVERLAY_ADDR, O_ADVERTISE_ADDR};
+	const char *repeated = "", *cleared = "", *value;
+	size_t i;
+
+	for (i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
+		value = sources_value(&ch->options.sources, ids[i]);
+		if (value == NULL || edits->value[ids[i]] != NULL)
+			continue;
+		repeated = pool_printf(
+		    "%s --%s %s", repeated, opts[ids[i]].name, value);
+		cleared = pool_printf("%s --%s=", cleared, opts[ids[i]].name);
+	}
+	if (repeated[0] == '\0' || !takes_new_name(ch))
+		return 0;
+	return ERROR(-1,
+	    "%s is a new name, but the settings have the addresses of the "
+	    "former one; on a copy of a disk add%s, and to keep them add%s",
+	    ch->conf.hostname, cleared, repeated);
 }
 
 static int
@@ -191,13 +167,20 @@ plan(struct change *ch, struct conf *c, const struct options *o)
 {
 	struct settings edits;
 	const bool has_edits = edits_from_options(o, &edits);
+	struct settings typed = edits;
 
 	if (read_secret(ch, c, o) == -1 ||
 	    change_begin(ch, c->interface, true) == -1 || change_read(ch) == -1)
 		return -1;
+	strlcpy(ch->conf.user, c->user, sizeof(ch->conf.user));
+	if (o->new_mesh && new_mesh_begin(ch, o, &edits) == -1)
+		return -1;
+	/* With --new-mesh an empty value stands for the key of --admin-file. */
+	if (o->new_mesh)
+		typed.value[O_ADMIN_KEY] = typed.value[O_ADMISSION] = NULL;
 	add_implied_edits(ch, o, &edits);
 	ch->needs_start = !ch->daemon.is_running;
-	ch->options.new_mesh = o->new_mesh;
+	ch->options.sources.dropped = o->sources.dropped;
 	if (change_edit(ch, &edits) == -1)
 		return -1;
 	if (!has_edits && !ch->has_next && !ch->daemon.is_running &&
@@ -208,35 +191,15 @@ plan(struct change *ch, struct conf *c, const struct options *o)
 	}
 	if (change_resolve(ch) == -1 || check_mesh(ch, o) == -1 ||
 	    change_take_free_ports(ch) == -1 ||
-	    change_check_running(ch, &edits) == -1)
+	    change_check_empty_values(ch, &typed) == -1 ||
+	    change_check_running(ch, &edits) == -1 ||
+	    check_inherited_addresses(ch, &typed) == -1)
 		return -1;
-	warn_of_side_effects(ch, &edits);
-	if (!o->new_mesh)
-		return 0;
-	show_overlay(&ch->conf.overlay);
-	return prepare_admin_key(ch, o);
+	warn_of_side_effects(ch);
+	return o->new_mesh ? new_mesh_prepare(ch, o) : 0;
 }
 
 static int
-finish_new_mesh(struct change *ch)
-{
-	const struct conf *c = &ch->conf;
-
-	if (session_open(&ch->session) != 0 ||
-	    session_admit_self(&ch->session) != 0)
-		return ERROR(CHANGE_UNFINISHED,
-		    "the mesh runs, but this host is not admitted yet; the "
-		    "first `wesher invite` admits it");
-	printf("open these ports in its firewall: TCP %u; UDP %u, %u",
-	    c->cluster_port, c->cluster_port, c->wireguard_port);
-	if (c->relay.first != 0)
-		printf(", %u-%u", c->relay.first, c->relay.last);
-	printf("\nthen add each host with: wesher invite NAME%s\n",
-	    interface_option(c->interface));
-	return CHANGE_DONE;
-}
-
-static void
 prepare_for_lost_state(const struct conf *c, bool has_admission)
 {
 	/* Without bytes the file is removed. */
@@ -246,12 +209,14 @@ prepare_for_lost_state(const struct conf *c, bool has_admission)
 	const char *dirs[] = {STATE_DIR, PRIV_DIR, NULL}, **dir;
 	struct statfs fs;
 
-	if (config_why_read_only(&f) == NULL)
-		(void)config_write(&f, "");
 	for (dir = dirs; *dir != NULL; dir++)
 		if (statfs(*dir, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
 			log_warnx("%s is in memory, so a reboot loses the keys",
 			    *dir);
+	if (config_why_read_only(&f) != NULL ||
+	    (access(f.path, F_OK) == 0) == has_admission)
+		return 0;
+	return config_write(&f, "");
 }
 
 /* The kill switch of an earlier mesh stays, since only the user can say that it may go. */
@@ -275,9 +240,13 @@ bring_up(struct change *ch, const struct options *o)
 			   !ch->daemon.unit.is_enabled;
 	if ((result = change_apply(ch)) != CHANGE_DONE)
 		return (int)result;
-	prepare_for_lost_state(
-	    &ch->conf, o->new_mesh || ch->conf.admission != ADMISSION_OFF);
-	change_unlock(ch);
+	if (prepare_for_lost_state(&ch->conf,
+		o->new_mesh || ch->conf.admission != ADMISSION_OFF) == -1)
+		return ERROR(CHANGE_UNFINISHED,
+		    "the daemon runs; check the disk, and repeat the command");
+	/* Until this host is admitted, a second --new-mesh would begin anew. */
+	if (!ch->options.new_mesh)
+		change_unlock(ch);
 	if (ch->owner == OWNER_COMMAND && ch->needs_start)
 		log_warnx("there is no systemd unit for this program; to start "
 			  "at boot, run `wesher --keep-interface` from init");
@@ -288,7 +257,7 @@ bring_up(struct change *ch, const struct options *o)
 	if (!o->new_mesh && ch->has_next && (health_get(ch) & HEALTH_ALONE))
 		puts("it waits for others to join it; to join a member, add "
 		     "--join HOST");
-	if (o->new_mesh && finish_new_mesh(ch) != CHANGE_DONE)
+	if (o->new_mesh && new_mesh_finish(ch) == -1)
 		return CHANGE_UNFINISHED;
 	if (has_stale_exit_node(ch, o))
 		return ERROR(CHANGE_UNFINISHED,

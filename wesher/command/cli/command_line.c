@@ -63,6 +63,18 @@ same_value(enum opt_id id, const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
+/* Note the word none in a flag of `set` or `up`, and return the value without it. */
+static const char *
+take_none(struct options *o, enum opt_id id, const char *value)
+{
+	if (!o->command->edits_settings || !opt_takes_none(id))
+		return value;
+	if (list_without("none", value)[0] != '\0')
+		return value;
+	o->sources.dropped.value[id] = "none";
+	return list_without(value, "none");
+}
+
 /* Apply one option. spelling is how it was written: "--mtu" or "WESHER_MTU". */
 static int
 apply_option(struct parser *p, enum opt_id id, const char *spelling,
@@ -71,6 +83,8 @@ apply_option(struct parser *p, enum opt_id id, const char *spelling,
 	struct settings *layer = env ? &p->o->sources.variables
 				     : &p->o->sources.flags;
 
+	if (!env)
+		value = take_none(p->o, id, value);
 	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
 	    !(opts[id].flags & F_REPEAT) &&
 	    !same_value(id, p->value[id], value))

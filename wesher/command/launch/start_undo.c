@@ -6,7 +6,8 @@
  * covers files that are deleted or renamed over, but not writes in place.
  *
  * The directory is filled and emptied under the name INTERFACE.undo~, so that a
- * crash never leaves it half complete.
+ * crash never leaves it half complete. A start that tries a new membership
+ * keeps it as INTERFACE.up.before: see manage/previous.c.
  */
 #include <sys/file.h>
 
@@ -28,12 +29,16 @@
  * this size count as changed. */
 #define COMPARE_BYTES_MAX ((size_t)1 << 20)
 
+/* The copy of the configuration file in a backup. */
+#define SETTINGS_NAME "conf"
+
 static struct {
 	char prefix[NAME_SIZE], name[NAME_SIZE], tmp[NAME_SIZE];
 	/* The name of an empty file that marks the directory as belonging to
 	 * this start. */
 	char mark[NAME_SIZE];
-	bool is_active;
+	char previous[NAME_SIZE];
+	bool is_active, becomes_previous;
 } undo;
 
 /* Descriptors of PRIV_DIR and of the backup directory with the links. */
@@ -47,6 +52,7 @@ set_names(const char *interface)
 	snprintf(undo.prefix, NAME_SIZE, "%s.", interface);
 	snprintf(undo.name, NAME_SIZE, "%s.undo", interface);
 	snprintf(undo.tmp, NAME_SIZE, "%s.undo~", interface);
+	snprintf(undo.previous, NAME_SIZE, "%s.up.before", interface);
 }
 
 static int
@@ -171,16 +177,41 @@ remove_flat_dir(int at, const char *name)
 	(void)unlinkat(at, name, AT_REMOVEDIR);
 }
 
+static bool
+rename_dir(const struct dirs *d, const char *from, const char *to)
+{
+	return renameat(d->live, from, d->live, to) == 0 &&
+	       file_sync_dir(d->live) == 0;
+}
+
+static bool
+drop_dir(const struct dirs *d, const char *name)
+{
+	remove_flat_dir(d->live, undo.tmp);
+	if (!rename_dir(d, name, undo.tmp))
+		return false;
+	remove_flat_dir(d->live, undo.tmp);
+	return true;
+}
+
 static void
 drop_backup(const struct dirs *d)
 {
-	if (renameat(d->live, undo.name, d->live, undo.tmp) == -1)
+	if (!drop_dir(d, undo.name))
 		log_warn("cannot remove " PRIV_DIR
 			 "/%s (remove it, or the next "
 			 "start restores its files)",
 		    undo.name);
-	(void)file_sync_dir(d->live);
-	remove_flat_dir(d->live, undo.tmp);
+}
+
+static void
+keep_backup(const struct dirs *d)
+{
+	if (rename_dir(d, undo.name, undo.previous))
+		return;
+	log_warn("cannot keep the previous membership in " PRIV_DIR "/%s",
+	    undo.previous);
+	drop_backup(d);
 }
 
 static void
@@ -238,7 +269,7 @@ make_backup(struct dirs *d)
 	       file_new(d->backup, undo.mark, "", 0) == 0 &&
 	       each_file(d, d->live, back_up_file) &&
 	       file_sync_dir(d->backup) == 0 &&
-	       renameat(d->live, undo.tmp, d->live, undo.name) == 0;
+	       rename_dir(d, undo.tmp, undo.name);
 }
 
 /* A full disk must not keep the daemon from starting. */
@@ -285,7 +316,88 @@ start_undo_is_needed(void)
 void
 start_undo_commit(void)
 {
-	finish_with(drop_backup);
+	finish_with(undo.becomes_previous ? keep_backup : drop_backup);
+}
+
+bool
+start_undo_keep_as_previous(const char *settings, size_t len)
+{
+	const struct dirs d = dirs_open();
+
+	undo.becomes_previous =
+	    undo.is_active &&
+	    file_new(d.backup, SETTINGS_NAME, settings, len) == 0 &&
+	    file_sync_dir(d.backup) == 0;
+	dirs_close(&d);
+	return undo.becomes_previous;
+}
+
+static int
+open_previous(const char *interface)
+{
+	char path[sizeof(PRIV_DIR) + NAME_SIZE];
+
+	set_names(interface);
+	snprintf(path, sizeof(path), PRIV_DIR "/%s", undo.previous);
+	return open_dir(AT_FDCWD, path);
+}
+
+bool
+start_undo_has_previous(const char *interface)
+{
+	const int dir = open_previous(interface);
+
+	if (dir != -1)
+		close(dir);
+	return dir != -1;
+}
+
+char *
+start_undo_previous_settings(const char *interface, size_t *len)
+{
+	const int dir = open_previous(interface);
+	struct stat st;
+	char *bytes;
+
+	if (dir == -1)
+		return NULL;
+	bytes = file_read(dir, SETTINGS_NAME, COMPARE_BYTES_MAX, len, &st);
+	close(dir);
+	return bytes;
+}
+
+void
+start_undo_drop_previous(const char *interface)
+{
+	struct dirs d;
+
+	if (!start_undo_has_previous(interface))
+		return;
+	d = dirs_open();
+	if (!drop_dir(&d, undo.previous))
+		log_warn("cannot remove " PRIV_DIR "/%s", undo.previous);
+	dirs_close(&d);
+}
+
+/* After the rename, any start finishes the work, also one of an earlier release. */
+bool
+start_undo_restore_previous(const char *interface)
+{
+	struct dirs d;
+	bool ok;
+
+	start_undo_recover(interface);
+	if (!start_undo_has_previous(interface))
+		return true;
+	d = dirs_open();
+	if (!(ok = rename_dir(&d, undo.previous, undo.name)))
+		log_error(
+		    "cannot restore the previous membership from " PRIV_DIR
+		    "/%s",
+		    undo.previous);
+	dirs_close(&d);
+	start_undo_recover(interface);
+	return ok;
 }
 
 /* Without a backup, every file counts as new. */
@@ -296,8 +408,11 @@ start_undo_all(const char *interface)
 	bool ok;
 
 	start_undo_recover(interface);
+	start_undo_drop_previous(interface);
 	d = dirs_open();
-	ok = d.live == -1 || each_file(&d, d.live, remove_if_new);
+	remove_flat_dir(d.live, undo.tmp);
+	ok = d.live == -1 || (each_file(&d, d.live, remove_if_new) &&
+				 file_sync_dir(d.live) == 0);
 	dirs_close(&d);
-	return ok && d.backup == -1;
+	return ok && d.backup == -1 && !start_undo_has_previous(interface);
 }

@@ -61,6 +61,9 @@ change_read(struct change *ch)
 	    &ch->daemon, ch->daemon.owner, s);
 
 	ch->on_disk = s->file;
+	(void)config_parse(&s->file);
+	sources_load_saved(s, ch->daemon.interface, &ch->options.next);
+	ch->earlier = *s;
 	return fail_if(error);
 }
 
@@ -122,7 +125,7 @@ check_not_overridden(const struct change *ch, enum opt_id id, const char *value)
 	const char *where = "the daemon's command line";
 	enum opt_id other;
 
-	if (source == SOURCE_FILE || value_eq(sources_value(s, id), value))
+	if (source >= SOURCE_FILE || value_eq(sources_value(s, id), value))
 		return 0;
 	other = settings_overrider(
 	    source == SOURCE_FLAG ? &s->flags : &s->variables, id);
@@ -137,17 +140,16 @@ check_not_overridden(const struct change *ch, enum opt_id id, const char *value)
 
 /* Somebody who follows a second recipe expects the routes of the first to stay. */
 static void
-warn_of_dropped_routes(struct sources s, const struct settings *edits)
+warn_of_dropped_routes(const struct sources *s, const struct settings *edits)
 {
 	static const enum opt_id lists[] = {
 	    O_ADVERTISE_ROUTES, O_ACCEPT_ROUTES, O_DOMAIN, O_AVOID_NET};
 	size_t i;
 
-	(void)config_parse(&s.file);
 	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
 		const char *value = edits->value[lists[i]];
 		const char *dropped = list_without(
-		    sources_value(&s, lists[i]), value);
+		    sources_given(s, lists[i]), value);
 
 		if (!value_eq(value, "") && dropped[0] != '\0')
 			log_warnx("--%s replaces the whole list; to keep %s, "
@@ -163,7 +165,7 @@ change_edit(struct change *ch, const struct settings *edits)
 	const char *read_only = config_why_read_only(&s->file), *value;
 	enum opt_id id;
 
-	warn_of_dropped_routes(*s, edits);
+	warn_of_dropped_routes(&ch->earlier, edits);
 	if (ch->daemon.owner == OWNER_COMMAND && read_only == NULL &&
 	    (move_into_file(&s->file, &s->variables, edits) == -1 ||
 		move_into_file(&s->file, &s->flags, edits) == -1))
@@ -175,6 +177,8 @@ change_edit(struct change *ch, const struct settings *edits)
 			continue;
 		if (!is_repeatable(id, value))
 			return refuse_unrepeatable(id, value);
+		if (value[0] == '\0')
+			value = empty_value_for_file(s, id);
 		if (check_not_overridden(ch, id, value) == -1 ||
 		    (opt_is_setting(id) && put(&s->file, id, value) == -1))
 			return -1;
@@ -223,8 +227,8 @@ running_value(const struct instance *d, enum opt_id id)
 
 	if (id != O_ADMIN_KEY && id != O_ADMISSION)
 		return d->record.fixed.value[id];
-	strlcpy(saved.interface, d->interface, sizeof(saved.interface));
-	saved_admins_predict(&saved, false);
+	saved.admission = saved_admins_mode(d->interface);
+	(void)saved_admins_read(d->interface, &saved.admins);
 	return opt_format(id, &saved);
 }
 
@@ -248,7 +252,7 @@ could_cut_off(enum opt_id id, unsigned saved, unsigned health)
 {
 	if (id == O_HOSTNAME && (health & HEALTH_REFUSED))
 		return false;
-	return (saved & SAVED_HAS_MEMBERS) ||
+	return (saved & SAVED_HAS_PEERS) ||
 	       (health & ~HEALTH_REFUSED) != HEALTH_ANSWERS;
 }
 
@@ -297,30 +301,44 @@ is_same_mesh(const struct conf *c, unsigned saved)
 	return c->nkeys > 0 && (saved & SAVED_HAS_KEY);
 }
 
-/* A start replaces the saved key, and no rollback could bring that back. */
+/* The devices of a gateway work even while the members refuse it. */
+static bool
+has_mesh_to_lose(unsigned saved, unsigned health)
+{
+	if ((health & HEALTH_JOINED) || (saved & SAVED_HAS_DEVICES))
+		return true;
+	return (saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_REFUSED);
+}
+
+/* Joining a different mesh ends this membership for good. */
 static int
 check_secret(struct change *ch, unsigned saved, unsigned health)
 {
 	const struct conf *c = &ch->conf;
 	const bool needs_admission = c->invitation.is_new ||
 				     ch->options.is_clone;
-	const bool has_members =
-	    (health & HEALTH_JOINED) ||
-	    ((saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_REFUSED));
+	const bool has_mesh = has_mesh_to_lose(saved, health);
 
 	if (c->nkeys == 0 && !c->invitation.is_set)
 		return 0;
 	if (is_same_mesh(c, saved)) {
 		ch->has_next &= needs_admission || c->nkeys > 1;
-		ch->leaves_first = needs_admission && !has_members;
+		ch->leaves_first = needs_admission && !has_mesh;
 		return 0;
 	}
 	ch->leaves_first = true;
-	return fail_if(has_members
+	return fail_if(has_mesh
 			   ? "that key or invitation is for a different mesh; "
 			     "run `wesher down` first to leave this one, or "
 			     "give --interface for a second mesh"
 			   : NULL);
+}
+
+static bool
+adds_bind_iface(const struct change *ch)
+{
+	return ch->conf.bind_iface[0] != '\0' && ch->daemon.has_record &&
+	       sources_value(&ch->daemon.record.sources, O_BIND_IFACE) == NULL;
 }
 
 int
@@ -336,6 +354,9 @@ change_check_running(struct change *ch, const struct settings *edits)
 			       "daemon; remove it, or run `wesher down` first");
 	saved = saved_state_inspect(&ch->conf, ch, sizeof(*ch));
 	health = health_get(ch);
+	/* What a provisional state lists is safe in the previous one. */
+	if (previous_is_kept(&ch->conf, ch, sizeof(*ch)))
+		saved &= ~(unsigned)SAVED_HAS_PEERS;
 	if (check_secret(ch, saved, health) == -1)
 		return -1;
 	for (id = 0; id < NOPTS && !ch->leaves_first; id++) {
@@ -345,6 +366,9 @@ change_check_running(struct change *ch, const struct settings *edits)
 			return refuse_fixed(ch, id);
 		ch->leaves_first = true;
 	}
+	/* One working tunnel is enough to prevent a rollback. */
+	if (adds_bind_iface(ch) && health_check_bind_iface(ch) == -1)
+		return -1;
 	/* Behind a captive portal, no member has answered since the boot. */
 	if (ch->leaves_first ||
 	    ((saved & SAVED_HAS_EXIT_NODES) && !(health & HEALTH_JOINED)))

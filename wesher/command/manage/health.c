@@ -27,7 +27,9 @@
 struct query {
 	struct change *change;
 	const char *interface; /* NULL: that of the change */
-	bool checks_ports; /* Only send `check`. */
+	const char *command; /* NULL: status */
+	const char *key; /* a public key in base64 */
+	/* If this is NULL, the answer is ignored. */
 	unsigned (*read)(const struct query *q, const json_t *status);
 	const char *exit_nodes; /* a list with commas */
 	enum problem_view view;
@@ -44,7 +46,7 @@ run_query(void *arg)
 	const char *user = pool_printf("%s", q->change->conf.user);
 	const int fd = client_connect(
 	    pool_printf(RUN_DIR "/%s.sock", interface));
-	const char *command = q->checks_ports ? "check" : "status";
+	const char *command = q->command != NULL ? q->command : "status";
 	json_t *status;
 
 	icmp_echo_open(&q->echo, interface);
@@ -52,7 +54,7 @@ run_query(void *arg)
 	if (fd == -1 || become_user(user) == -1 ||
 	    (status = client_ask_json(fd, command)) == NULL)
 		return 0;
-	return q->checks_ports ? 0 : q->read(q, status);
+	return q->read == NULL ? 0 : q->read(q, status);
 }
 
 /* Returns the result of q.read, or 0 if the daemon does not answer. */
@@ -190,6 +192,64 @@ health_is_behind_nat(struct change *ch, const char *interface)
 	    .change = ch, .interface = interface, .read = is_behind_nat});
 }
 
+static unsigned
+refuses_bind_iface(const struct query *q, const json_t *status)
+{
+	const json_t *m;
+
+	if (is_behind_nat(q, status))
+		return ERROR(true, "--bind-iface does not work behind NAT; "
+				   "forward this host's ports first");
+	JSON_FOREACH (m, json_object_get(status, "members"))
+		if (reply_is_true(m, "behind_nat") &&
+		    !reply_is(m, "state", "left"))
+			return ERROR(true,
+			    "--bind-iface would cut this host off from %s, "
+			    "which is behind NAT; use --bind-addr, or run "
+			    "`wesher down` first",
+			    REPLY_TEXT(m, "name"));
+	return false;
+}
+
+int
+health_check_bind_iface(struct change *ch)
+{
+	return ask((struct query){.change = ch, .read = refuses_bind_iface})
+		   ? -1
+		   : 0;
+}
+
+static unsigned
+has_other_key(const struct query *q, const json_t *status)
+{
+	return reply_has_text(status, "pubkey") &&
+	       !reply_is(status, "pubkey", q->key);
+}
+
+bool
+health_has_former_key(struct change *ch)
+{
+	const char *interface = ch->daemon.interface;
+	uint8_t key[WG_KEY_LEN];
+
+	if (!priv_files_has_key(PRIV_DIR, interface) ||
+	    this_host_key(interface, key) == -1)
+		return false;
+	return ask((struct query){
+	    .change = ch, .read = has_other_key, .key = KEY_STR(key)});
+}
+
+/* A daemon of 1.3 lacks the command, and saves within a second. */
+static unsigned
+is_refusal(const struct query *q, const json_t *answer)
+{
+	(void)q;
+	if (!reply_has_text(answer, "error") ||
+	    reply_is(answer, "error", "unknown command"))
+		return false;
+	return ERROR(true, "%s", REPLY_TEXT(answer, "error"));
+}
+
 /* A host behind NAT does not depend on its port, even if a neighbour has connected. */
 static unsigned
 has_caller(const struct query *q, const json_t *status)
@@ -208,7 +268,7 @@ health_await_caller(struct change *ch, int seconds)
 	const int64_t end = clock_now() + seconds * US_PER_S;
 
 	do {
-		(void)ask((struct query){.change = ch, .checks_ports = true});
+		(void)ask((struct query){.change = ch, .command = "check"});
 		if (ask((struct query){.change = ch, .read = has_caller}))
 			return true;
 		(void)poll(NULL, 0, POLL_INTERVAL);
@@ -283,8 +343,8 @@ await_tunnel(struct change *ch)
 	    "doctor` here and on a member");
 }
 
-enum change_result
-health_await_join(struct change *ch)
+static enum change_result
+await_join(struct change *ch)
 {
 	const struct record *ticket = &ch->conf.invitation.ticket;
 	const unsigned health = poll_health(ch, HEALTH_JOINED, JOIN_WAIT,
@@ -300,8 +360,30 @@ health_await_join(struct change *ch)
 		health_print_problems(ch, VIEW_ALL);
 		return CHANGE_UNFINISHED;
 	}
-	next_start_forget_invitation(ch->daemon.interface);
 	return await_tunnel(ch);
+}
+
+/* Until the members are on the disk, only the invitation leads back to them. */
+enum change_result
+health_await_join(struct change *ch)
+{
+	const enum change_result result = await_join(ch);
+
+	if (result != CHANGE_DONE) {
+		if (previous_is_kept(&ch->conf, ch, sizeof(*ch)))
+			log_warnx("to return to the previous membership, run "
+				  "`wesher down` and `wesher up`");
+		return result;
+	}
+	if (!next_start_has_secret(&ch->options.next) &&
+	    !start_undo_has_previous(ch->conf.interface))
+		return CHANGE_DONE;
+	if (ask((struct query){
+		.change = ch, .command = "joined", .read = is_refusal}))
+		return CHANGE_UNFINISHED;
+	next_start_forget_invitation(ch->daemon.interface);
+	(void)previous_is_kept(&ch->conf, ch, sizeof(*ch));
+	return CHANGE_DONE;
 }
 
 static unsigned

@@ -65,6 +65,7 @@ instance_next_sources(
     const struct instance *d, enum owner owner, struct sources *s)
 {
 	*s = d->record.sources;
+	s->dropped = (struct settings){0};
 	if (owner == OWNER_SYSTEMD)
 		s->variables = d->unit.variables;
 	else {
@@ -79,12 +80,12 @@ bool
 instance_is_pending(
     const struct instance *d, const struct sources *s, enum opt_id id)
 {
-	const char *next = sources_value(s, id), *hash;
+	const char *next = sources_given(s, id), *hash;
 
 	if (!d->has_record || !opt_is_setting(id) ||
 	    (opt_gives_key(id) && next == NULL))
 		return false;
-	if (!value_eq(sources_value(&d->record.sources, id), next))
+	if (!value_eq(sources_given(&d->record.sources, id), next))
 		return true;
 	/* A file that is gone is no reason to restart. */
 	hash = opts[id].type == FIELD_PATH ? text_file_hash(next) : NULL;

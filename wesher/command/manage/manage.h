@@ -9,13 +9,14 @@
 
 #include "wesher/command/options/options.h"
 #include "wesher/command/sign/sign.h"
+#include "wesher/shared/state/state.h"
 
 /* process.c */
 
 /* Returns the exit status of a child, or -1 if pid is -1 or the child was killed. */
 int process_wait(pid_t pid);
 /* Run fn in a child that has no terminal, and pass its output on. Returns its result,
- * which has at most six bits, or -1. */
+ * which has at most seven bits, or -1. */
 int process_call(unsigned (*fn)(void *), void *arg);
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 /* Run a program with arguments from ARGV(). Its output is left in the pool.
@@ -96,10 +97,17 @@ void preflight(const struct conf *next, const struct options *o);
 #define SAVED_HAS_SEED	     0x08 /* It has the identity from c's invitation. */
 #define SAVED_IS_UNUSED	     0x10 /* It has no member and no device. */
 #define SAVED_HAS_EXIT_NODES 0x20 /* It has each member of c's --exit-node. */
+#define SAVED_HAS_DEVICES    0x40
+/* With either of these, a host has something to lose. */
+#define SAVED_HAS_PEERS (SAVED_HAS_MEMBERS | SAVED_HAS_DEVICES)
 
 /* Returns these bits about the state file. A child reads it, after wiping `secrets`. */
 unsigned
 saved_state_inspect(const struct conf *c, const void *secrets, size_t len);
+/* Let such a child call fn, whose arg must lie outside of `secrets`. Returns the result of fn,
+ * which is below 127; 0 if there is no state file; or -1 if it cannot be read. */
+int saved_state_ask(const struct conf *c, const void *secrets, size_t len,
+    unsigned (*fn)(const struct state *s, const void *arg), const void *arg);
 
 /* change.c */
 
@@ -117,6 +125,7 @@ struct change {
 	int lock;
 	enum owner owner; /* of the next daemon */
 	struct config_file on_disk; /* the file before the change */
+	struct sources earlier; /* the parsed settings before the change */
 	struct conf conf; /* the next start */
 	struct options options;
 	bool has_next; /* options.next is new, and must be saved. */
@@ -146,6 +155,19 @@ int change_check_running(struct change *ch, const struct settings *edits);
 
 /* Let other changes begin. */
 void change_unlock(struct change *ch);
+
+/* empty_values.c */
+
+/* After change_resolve(), refuse an empty value that would be harmful or have no effect, or say
+ * which saved value applies. Returns 0 or -1. */
+int change_check_empty_values(
+    const struct change *ch, const struct settings *edits);
+
+/* previous.c */
+
+/* While no daemon runs, return to the previous membership if the present one has never worked.
+ * Returns 0 or -1. */
+int previous_restore(struct change *ch);
 
 /* free_ports.c */
 
@@ -177,7 +199,8 @@ int restart_to_leave(const struct conf *c);
 unsigned health_get(struct change *ch);
 /* Ask the daemon of a different mesh. */
 bool health_is_behind_nat(struct change *ch, const char *interface);
-/* Wait until the host has joined, if it expects members. Otherwise print why not. */
+/* Wait until the host has joined, if it expects members, and make that final.
+ * Otherwise print why not. */
 enum change_result health_await_join(struct change *ch);
 /* Wait for a daemon that may not run yet, and with has_members for its tunnels. Returns 0
  * or -1. */

@@ -15,7 +15,7 @@
 #include "wesher/command/manage/manage_int.h"
 
 /* This bit tells a result from the exit status of fatal(). */
-#define RESULT_MARK 0x40
+#define RESULT_MARK 0x80
 #define OUTPUT_MAX  65536
 #define ARGS_MAX    16
 

@@ -7,19 +7,20 @@
  */
 #include <net/if.h>
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/log.h"
 #include "wesher/command/manage/manage_int.h"
 
-#define REJECTED_SUFFIX ".rejected"
-#define ROLLBACK_WAIT	15 /* seconds */
-#define LEAVE_WAIT	10
-#define CALLER_WAIT	15
+#define ROLLBACK_WAIT 15 /* seconds */
+#define LEAVE_WAIT    10
+#define CALLER_WAIT   15
 
 static bool
 edits_file(const struct change *ch)
@@ -58,6 +59,9 @@ commit(const struct change *ch)
 
 	if (edits_file(ch) && !is_file_untouched(ch))
 		return pool_printf("%s was edited meanwhile", f->path);
+	if (invited_file_save_drops(
+		ch->daemon.interface, &ch->options.sources.dropped) == -1)
+		return "the invitation's settings could not be changed";
 	if (edits_file(ch) && config_commit(f, "") == -1)
 		return "the file could not be replaced";
 	if (!ch->keeps_rollback)
@@ -259,6 +263,7 @@ restart(void *arg)
 	const struct instance *d = &ch->daemon;
 	const unsigned wanted =
 	    HEALTH_ANSWERS | (health_get(ch) & (HEALTH_JOINED | HEALTH_PINGS));
+	const bool had_previous = previous_is_kept(&ch->conf, ch, sizeof(*ch));
 	const char *failure;
 	bool has_left = false;
 
@@ -276,6 +281,8 @@ restart(void *arg)
 	if (!d->is_running)
 		abandon_start(ch, failure);
 	undo_prepare(ch);
+	if (!had_previous && previous_is_kept(&ch->conf, ch, sizeof(*ch)))
+		(void)start_undo_restore_previous(d->interface);
 	if (d->is_running)
 		roll_back(ch, failure, !has_left, wanted);
 	trial_end(d->interface);
@@ -299,11 +306,15 @@ save(struct change *ch)
 static bool
 needs_restart(const struct change *ch)
 {
+	struct invited_file invited = ch->options.invited;
 	const struct instance *d = &ch->daemon;
 	enum opt_id id;
 
 	if (ch->needs_start || ch->has_next || ch->leaves_first ||
 	    ch->owner != d->owner)
+		return true;
+	if (d->is_running &&
+	    invited_file_apply_drops(&invited, &ch->options.sources.dropped))
 		return true;
 	/* An older release has not read the file at all. */
 	if (d->is_running && !d->has_record)
@@ -314,12 +325,47 @@ needs_restart(const struct change *ch)
 	return false;
 }
 
+/* Does the next start get an admission for whatever key it has? */
+static bool
+admits_itself(const struct conf_invitation *i)
+{
+	if (i->is_new)
+		return true;
+	return i->ticket.sig.kind == RECORD_TICKET &&
+	       !ticket_is_single_use(&i->ticket) &&
+	       i->ticket.sig.number > (uint64_t)time(NULL);
+}
+
+/* `wesher key --new-wireguard` has deleted the running key, so no rollback brings it back. */
+static int
+check_wireguard_key(struct change *ch)
+{
+	const struct conf *c = &ch->conf;
+
+	if (ch->leaves_first || !health_has_former_key(ch))
+		return 0;
+	if (c->admission != ADMISSION_OFF && !admits_itself(&c->invitation))
+		return ERROR(-1,
+		    "a restart would use the new WireGuard key, which has no "
+		    "admission; "
+		    "get an invitation with `wesher invite %s --replace`, and "
+		    "run `wesher down` and `wesher up --invitation-file -` "
+		    "here",
+		    c->hostname);
+	if (saved_state_inspect(c, ch, sizeof(*ch)) & SAVED_HAS_DEVICES)
+		return ERROR(-1, "a restart would use the new WireGuard key, "
+				 "which the devices lack; "
+				 "run `wesher down` and `wesher up`, and give "
+				 "each a new configuration");
+	return 0;
+}
+
 enum change_result
 change_apply(struct change *ch)
 {
 	struct instance *d = &ch->daemon;
 	const bool restarts = needs_restart(ch);
-	int status;
+	int status, kept;
 
 	if (restarts && d->is_running)
 		preflight(&ch->conf, &ch->options);
@@ -328,11 +374,17 @@ change_apply(struct change *ch)
 		    "existing tickets keep the old port, so create new ones; "
 		    "members of 1.2 need the new port in their --join");
 	if (restarts && ch->owner != OWNER_OTHER) {
+		if (d->is_running && check_wireguard_key(ch) == -1)
+			return CHANGE_FAILED;
 		/* A start in the background prints its warnings itself. */
 		if (ch->owner == OWNER_SYSTEMD)
 			options_log_warnings(&ch->options);
+		/* A new mesh keeps the lock until it is signed. */
+		kept = ch->options.new_mesh
+			   ? fcntl(ch->lock, F_DUPFD_CLOEXEC, 0)
+			   : -1;
 		status = process_detach(restart, ch, ch->lock);
-		ch->lock = -1;
+		ch->lock = kept;
 		return status == -1 ? CHANGE_FAILED
 				    : (enum change_result)status;
 	}

@@ -81,7 +81,7 @@ start_check(struct conf *c, const struct options *o, bool allows_empty_rules)
 	/* Only root can read the saved administrators, and a new mesh gets its own. */
 	if (geteuid() != 0 || o->new_mesh)
 		return 0;
-	saved_admins_predict(c, o->given[O_ADMISSION]);
+	saved_admins_predict(c);
 	if (c->admission != ADMISSION_OFF && c->admins.n == 0)
 		return refuse(o, ADMISSION_NEEDS_KEY);
 	if (c->admission == ADMISSION_OFF && c->required_rules != 0)
@@ -124,6 +124,8 @@ static void
 on_ready(const struct conf *c)
 {
 	start_undo_commit();
+	if (c->init)
+		start_undo_drop_previous(c->interface);
 	if (ends_admission(c))
 		saved_admins_remove(c->interface);
 	next_start_forget_once(c->interface);
@@ -142,7 +144,7 @@ prepare_identity(struct conf *c, const struct options *o)
 	    i->ticket.sig.number < (uint64_t)time(NULL)) {
 		log_warnx("this host was %s, and its ticket has expired: give "
 			  "it that name again, or a new ticket",
-		    o->invited_as);
+		    o->invited.name);
 		sodium_memzero(i, sizeof(*i));
 	}
 	return i->is_set ? this_host_prove_invitation(c, is_clone) : 0;
@@ -154,10 +156,32 @@ kept_invitation_is_spent(const struct conf *c, const struct options *o)
 {
 	const unsigned joined = SAVED_HAS_MEMBERS | SAVED_HAS_SEED;
 
-	return o->next.invitation[0] != '\0' &&
-	       (!o->uses_next || (!c->init && !c->invitation.is_new &&
-				     (saved_state_inspect(c, o, sizeof(*o)) &
-					 joined) == joined));
+	if (o->next.invitation[0] == '\0')
+		return false;
+	if (!o->uses_next)
+		return true;
+	if (c->init || c->invitation.is_new || c->is_provisional)
+		return false;
+	return (saved_state_inspect(c, o, sizeof(*o)) & joined) == joined;
+}
+
+/* Nobody gives the next start what `wesher up` has given this one. */
+static bool
+must_save(const struct conf *c, const struct options *o)
+{
+	if (!o->uses_next)
+		return false;
+	return next_start_has_once(&o->next) ||
+	       (o->next.invitation[0] != '\0' && c->invitation.is_new);
+}
+
+/* Most starts discard nothing, and can commit at once. With --init the key is replaced later. */
+static bool
+commits_when_ready(const struct conf *c)
+{
+	if (c->init || c->must_save)
+		return true;
+	return ends_admission(c) || drops_invitation || start_undo_is_needed();
 }
 
 /* The sources hold only a placeholder for the cluster key, and the names of secret files. */
@@ -188,6 +212,8 @@ start_daemon(struct conf *c, const struct options *o)
 	if (check_host(c, &as) == -1 || check_state_is_kept(c, o) == -1)
 		return;
 	start_undo_begin(c->interface);
+	if (previous_keep(c, o) == -1)
+		return;
 	saved_admins_update(c, o);
 	log_level_set((enum log_level)c->log_level);
 	log_version_and_settings(c, o);
@@ -201,13 +227,16 @@ start_daemon(struct conf *c, const struct options *o)
 		return;
 	drops_invitation = kept_invitation_is_spent(c, o);
 	saved_rules_start(c, o, &access);
-	saved_invitation_update(c, o);
+	invited_file_update(c, o);
 	saved_ports_update(c);
 	saved_key_file_update(c, o);
-	/* Most starts discard nothing, and can commit at once. With --init the key is
-	 * replaced later. */
-	if (c->init || ends_admission(c) || start_undo_is_needed() ||
-	    next_start_has_once(&o->next) || drops_invitation)
+	c->must_save |= must_save(c, o);
+	if (c->must_save && root_files_are_incomplete()) {
+		log_errorx(
+		    "cannot save the membership: check the disk of " PRIV_DIR);
+		return;
+	}
+	if (commits_when_ready(c) || next_start_has_once(&o->next))
 		params.on_ready = on_ready;
 	else
 		start_undo_commit();

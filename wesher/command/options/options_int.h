@@ -32,6 +32,19 @@ void root_file_store(const char *interface, const char *suffix,
 /* Returns what ledger_open() returns. After an error the ledger is empty. */
 int root_ledger_open(struct ledger *l, const char *interface, bool writable);
 
+/* For a write during a start that does not go through root_file_store(). */
+void root_file_note_failure(void);
+
+/* saved_invitation.c */
+
+/*
+ * Put the invitation of this start into c, if there is one. Its settings, or else those of an
+ * earlier one, go to o->sources.saved. Returns NULL, or a message that reveals nothing of
+ * the invitation.
+ */
+const char *
+invitation_apply(struct conf *c, struct options *o, char *const *envp);
+
 /* saved_key_file.c */
 
 /* Is o->key_file gone after an earlier start has read it? Then this queues a warning. */
@@ -61,11 +74,15 @@ void signers_save(const struct signers *s, bool keeps_admins);
 
 /* saved_admins.c */
 
+/* Add the mode and the keys of the last start to o->sources.saved. */
+void saved_admins_to_source(const char *interface, struct options *o);
 /* The ledger in the result is valid until the next call of saved_ledger(). */
 struct signers saved_admins_signers(const char *interface);
 
 /* service.c */
 
+/* May this process listen at the port? */
+bool service_may_bind(uint16_t port);
 /* Explain why opening a file failed with that errno, and what to do about it. */
 const char *service_file_error(const char *path, int error, char *const *envp);
 

@@ -129,7 +129,7 @@ check_values(struct conf *c, struct options *o)
 	const char *bind = sources_value(&o->sources, O_BIND_ADDR);
 	const char *error;
 
-	if (!o->given[O_ADMISSION] && c->admins.n > 0)
+	if (sources_value(&o->sources, O_ADMISSION) == NULL && c->admins.n > 0)
 		c->admission = ADMISSION_REQUIRE;
 	if (c->requires_psk && !o->given[O_PSK_FILE])
 		return "--require-psk can only be used with --psk-file";
@@ -187,6 +187,7 @@ reset(struct conf *c, struct options *o)
 	fresh.nkeys = c->nkeys;
 	memcpy(c, &fresh, sizeof(*c));
 	sodium_memzero(fresh.keys, sizeof(fresh.keys));
+	o->sources.saved = (struct settings){0};
 	o->key_file = o->psk_file = o->invitation_file = o->rules_file =
 	    o->priv = NULL;
 }
@@ -256,6 +257,65 @@ apply_next_start(struct conf *c, struct options *o)
 	return NULL;
 }
 
+/* Have the other sources left this setting open? */
+static bool
+takes_saved_value(const struct conf *c, const struct options *o, enum opt_id id)
+{
+	switch (id) {
+	case O_DOMAIN: /* The option may name only the domains of other nameservers. */
+		return c->ranges.domains.members[0] == '\0';
+	case O_JOIN:
+		return c->njoin == 0;
+	case O_ADMIN_KEY:
+		if (o->given[O_ADMISSION] && c->admission == ADMISSION_OFF)
+			return false;
+		return !o->given[id];
+	default:
+		return !o->given[id];
+	}
+}
+
+/* Saved values are not checked again. A signed name, for example, need not be a valid --hostname. */
+static const char *
+apply_saved(struct conf *c, struct options *o, char *const *envp)
+{
+	const char *value, *error = invitation_apply(c, o, envp);
+	enum opt_id id;
+
+	saved_admins_to_source(c->interface, o);
+	for (id = 0; id < NOPTS; id++) {
+		value = o->sources.saved.value[id];
+		if (value == NULL || !takes_saved_value(c, o, id))
+			continue;
+		if (opt_is_route_list(id))
+			(void)route_option_add(id, value, &c->ranges);
+		else
+			(void)opt_set(id, value, c, o);
+	}
+	return error;
+}
+
+/* Mistakes in the other sources are left for options_resolve() to report. */
+void
+sources_load_saved(
+    struct sources *s, const char *interface, const struct next_start *next)
+{
+	struct options o = {.sources = *s, .only_check = true};
+	struct conf c = {0};
+
+	if (next != NULL)
+		o.next = *next;
+	strlcpy(c.interface, interface, sizeof(c.interface));
+	reset(&c, &o);
+	(void)apply_sources(&c, &o);
+	(void)apply_next_start(&c, &o);
+	o.invitation_file = NULL; /* It may be a pipe. */
+	(void)apply_saved(&c, &o, NULL);
+	s->saved = o.sources.saved;
+	sodium_memzero(&o, sizeof(o));
+	sodium_memzero(&c, sizeof(c));
+}
+
 const char *
 options_resolve(struct conf *c, struct options *o, char *const *envp)
 {
@@ -265,7 +325,7 @@ options_resolve(struct conf *c, struct options *o, char *const *envp)
 	reset(c, o);
 	if ((error = apply_sources(c, o)) != NULL ||
 	    (error = apply_next_start(c, o)) != NULL ||
-	    (error = invitation_apply(c, o, envp)) != NULL ||
+	    (error = apply_saved(c, o, envp)) != NULL ||
 	    (error = check_values(c, o)) != NULL)
 		return sources_locate(&o->sources, error);
 	if ((o->key_file == NULL || saved_key_file_replaces(c, o) ||

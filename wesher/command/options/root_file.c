@@ -12,6 +12,20 @@
 #include "common/sys/sys.h"
 #include "wesher/command/options/options_int.h"
 
+static bool has_failed_write;
+
+void
+root_file_note_failure(void)
+{
+	has_failed_write = true;
+}
+
+bool
+root_files_are_incomplete(void)
+{
+	return has_failed_write;
+}
+
 const char *
 root_file_path(const char *interface, const char *suffix)
 {
@@ -57,6 +71,9 @@ root_file_replace(const char *interface, const char *suffix, const char *text)
 		err = file_replace(dir, path, tmp, text, strlen(text));
 	else if (unlink(path) == 0)
 		err = file_sync_dir(dir);
+	else if ((err = -errno) == -ENOENT || access(path, F_OK) == -1)
+		err =
+		    0; /* A read-only disk gives EROFS for a missing file too. */
 	close(dir);
 	return err;
 }
@@ -72,9 +89,11 @@ root_file_store(const char *interface, const char *suffix, const char *text,
 	if (saved != NULL)
 		freezero(saved, strlen(saved));
 	if (!is_saved && !pidfile_is_held(interface) &&
-	    (err = root_file_replace(interface, suffix, text)) != 0)
+	    (err = root_file_replace(interface, suffix, text)) != 0) {
 		log_warnx("%s: %s: the next start needs %s, too",
 		    root_file_path(interface, suffix), strerror(-err), option);
+		root_file_note_failure();
+	}
 }
 
 int

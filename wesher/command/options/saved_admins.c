@@ -137,20 +137,23 @@ update_files(const struct conf *c, struct admins_file *s, bool is_new_mesh)
 	close(ledger.fd);
 }
 
-static void
-use_saved_admins(
-    struct conf *c, const struct options *o, const struct admins_file *s)
+void
+saved_admins_to_source(const char *interface, struct options *o)
 {
-	if (s->is_damaged)
-		fatalx(PRIV_DIR
-		    "/%s.admins: damaged: give --admin-key, or --admission off",
-		    c->interface);
-	c->admins = s->admins;
-	if (!o->given[O_ADMISSION])
-		c->admission = s->admission;
-	if (c->init && s->admins.n > 0)
-		log_warnx("--init keeps the administrator's key, so this host "
-			  "needs a new admission; --admission off ends that");
+	struct settings *saved = &o->sources.saved;
+	char text[ADMINS_TEXT];
+	struct admins admins;
+	uint32_t mode = ADMISSION_REQUIRE;
+
+	/* An invitation brings its own keys. */
+	if (saved->value[O_ADMIN_KEY] != NULL ||
+	    !saved_admins_read(interface, &admins))
+		return;
+	/* The saved mode belongs to the saved keys. */
+	if (!o->given[O_ADMIN_KEY])
+		mode = saved_admins_mode(interface);
+	settings_add(saved, O_ADMIN_KEY, admins_str(&admins, text));
+	settings_add(saved, O_ADMISSION, admission_names[mode]);
 }
 
 static void
@@ -188,8 +191,14 @@ saved_admins_update(struct conf *c, const struct options *o)
 	if (access(PRIV_DIR "/.", R_OK) == -1)
 		return;
 	s = load(c->interface);
-	if (c->admins.n == 0 && !off)
-		use_saved_admins(c, o, &s);
+	if (c->admins.n == 0 && !off && s.is_damaged)
+		fatalx(PRIV_DIR
+		    "/%s.admins: damaged: give --admin-key, or --admission off",
+		    c->interface);
+	if (c->init && c->admins.n > 0 && !o->given[O_ADMIN_KEY] &&
+	    !c->invitation.is_set)
+		log_warnx("--init keeps the administrator's key, so this host "
+			  "needs a new admission; --admission off ends that");
 	if (c->admission != ADMISSION_OFF && c->admins.n == 0)
 		fatalx(ADMISSION_NEEDS_KEY);
 	if (c->admission != ADMISSION_OFF)
@@ -199,16 +208,17 @@ saved_admins_update(struct conf *c, const struct options *o)
 }
 
 void
-saved_admins_predict(struct conf *c, bool mode_is_given)
+saved_admins_predict(struct conf *c)
 {
 	const struct signers saved = saved_admins_signers(c->interface);
-	const struct admins_file s = load(c->interface);
 
-	if (c->admins.n == 0 && !mode_is_given)
-		c->admission = s.admission;
-	if (c->admins.n == 0)
-		c->admins = s.admins;
 	signers_replace_retired(&saved, &c->admins);
+}
+
+uint32_t
+saved_admins_mode(const char *interface)
+{
+	return load(interface).admission;
 }
 
 void

@@ -1,14 +1,6 @@
 /*
- * Applies an invitation at a start, and saves its settings for later starts. Only root
- * reads and writes that file, which has these lines:
- *
- *	FINGERPRINT OVERLAY-NET CLUSTER-PORT WIREGUARD-PORT ALLOW-STATIC HOST-NAME
- *	DOMAIN
- *	DNS-NAME:PORT,...
- *
- * The fingerprint is a hash of the secret, and tells a new invitation from one that
- * stays in the options. NAMED_MARK follows it if the invitation has chosen the name;
- * earlier releases cut that off, and ignore the lines that they do not know.
+ * Applies an invitation at a start. Its settings, or those that invited_file.c has kept of an
+ * earlier one, become part of the source `saved`.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -21,111 +13,54 @@
 #include "wesher/command/options/options_int.h"
 #include "wesher/shared/lib/lib.h"
 
-#define INVITED_SUFFIX ".invited"
-#define NAMED_MARK     ",named"
-#define TEXT_SIZE      512
 /* A mail or a ticket system may have a long text around the invitation. */
 #define FILE_MAX ((size_t)8 * INVITATION_MAX)
 
-struct invited_file {
-	char fingerprint[FINGERPRINT_TEXT];
-	char name[NAME_MAX_LEN + 1];
-	bool is_named;
-	struct mesh_settings mesh_settings;
-};
-
-static bool
-parse(char *text, struct invited_file *s)
-{
-	char *rest = text;
-	const char *field[5];
-	size_t i;
-
-	(void)strsep(&rest, "\n");
-	if (rest == NULL ||
-	    !value_domain(rest, strcspn(rest, "\n"), s->mesh_settings.domain))
-		s->mesh_settings.domain[0] = '\0';
-	if (strsep(&rest, "\n") != NULL && rest != NULL)
-		s->mesh_settings.join = pool_printf("%s", rest);
-	for (i = 0; i < 5; i++)
-		if ((field[i] = strsep(&text, " ")) == NULL || text == NULL)
-			return false;
-	strlcpy(s->fingerprint, field[0], sizeof(s->fingerprint));
-	s->is_named = strstr(field[0], NAMED_MARK) != NULL;
-	(void)value_overlay(field[1], &s->mesh_settings.overlay);
-	s->mesh_settings.cluster_port = (uint16_t)strtonum(
-	    field[2], 1, UINT16_MAX, NULL);
-	s->mesh_settings.wireguard_port = (uint16_t)strtonum(
-	    field[3], 1, UINT16_MAX, NULL);
-	s->mesh_settings.allow_static = strcmp(field[4], "1") == 0;
-	strlcpy(s->name, text, sizeof(s->name));
-	return true;
-}
-
-/* Zeroes s if there is no usable file. */
 static void
-load(const char *interface, struct invited_file *s)
+add_to_source(struct sources *to, struct invited_file s)
 {
-	char *text = root_file_load(interface, INVITED_SUFFIX, TEXT_SIZE);
+	struct settings *saved = &to->saved;
 
-	if (text == NULL || !parse(text, s))
-		memset(s, 0, sizeof(*s));
-	free(text);
+	(void)invited_file_apply_drops(&s, &to->dropped);
+	if (s.overlay.ip.len != 0)
+		settings_add(saved, O_OVERLAY_NET, IPNET_STR(&s.overlay));
+	if (s.cluster_port != 0)
+		settings_add(
+		    saved, O_CLUSTER_PORT, pool_printf("%u", s.cluster_port));
+	if (s.wireguard_port != 0)
+		settings_add(saved, O_WIREGUARD_PORT,
+		    pool_printf("%u", s.wireguard_port));
+	if (s.allow_static)
+		settings_add(saved, O_ALLOW_STATIC, "true");
+	if (s.domain[0] != '\0')
+		settings_add(saved, O_DOMAIN, s.domain);
+	if (s.join != NULL)
+		settings_add(saved, O_JOIN, s.join);
 }
 
-void
-saved_invitation_update(const struct conf *c, const struct options *o)
+/* Returns NAME:PORT for a host of the invitation, or NULL if it is given by address. */
+static const char *
+named_host(const struct conf *inv, uint32_t i)
 {
-	const struct mesh_settings *s = &o->invited;
-	char text[TEXT_SIZE] = "";
+	char host[CONF_JOINLEN];
+	uint16_t port;
 
-	if (c->invitation.is_set)
-		snprintf(text, sizeof(text), "%s%s %s %u %u %d %s\n%s",
-		    o->fingerprint,
-		    value_eq(c->invitation.name, c->hostname) ? NAMED_MARK : "",
-		    s->overlay.ip.len != 0 ? IPNET_STR(&s->overlay) : "-",
-		    s->cluster_port, s->wireguard_port, s->allow_static,
-		    c->hostname, s->domain);
-	if (c->invitation.is_set && s->join != NULL &&
-	    strlen(text) + strlen(s->join) + 1 < sizeof(text))
-		strlcat(text, pool_printf("\n%s", s->join), sizeof(text));
-	if (c->invitation.is_set || c->init)
-		root_file_store(
-		    c->interface, INVITED_SUFFIX, text, "the invitation");
-}
-
-static void
-apply_settings(
-    struct conf *c, const struct options *o, const struct mesh_settings *s)
-{
-	if (s->overlay.ip.len != 0 && !o->given[O_OVERLAY_NET])
-		c->overlay = s->overlay;
-	if (s->cluster_port != 0 && !o->given[O_CLUSTER_PORT])
-		c->cluster_port = s->cluster_port;
-	if (s->wireguard_port != 0 && !o->given[O_WIREGUARD_PORT])
-		c->wireguard_port = s->wireguard_port;
-	if (!o->given[O_ALLOW_STATIC])
-		c->allow_static = s->allow_static;
-	if (c->ranges.domains.members[0] == '\0')
-		strlcpy(c->ranges.domains.members, s->domain, DOMAIN_SIZE);
-	if (s->join != NULL && c->njoin == 0)
-		(void)value_join(s->join, c);
+	if (!host_port_parse(inv->join[i], host, sizeof(host), &port) ||
+	    ipaddr_parse(host, &(struct ipaddr){0}) == 0)
+		return NULL;
+	return pool_printf("%s:%u", host, port != 0 ? port : inv->cluster_port);
 }
 
 /* The state keeps the members' addresses, but only a name leads to a server that has moved. */
 static const char *
 named_hosts(const struct conf *inv)
 {
-	char host[CONF_JOINLEN];
-	const char *list = "";
-	uint16_t port;
+	const char *list = "", *host;
 	uint32_t i;
 
 	for (i = 0; i < inv->njoin; i++)
-		if (host_port_parse(inv->join[i], host, sizeof(host), &port) &&
-		    ipaddr_parse(host, &(struct ipaddr){0}) != 0)
-			list = pool_printf("%s,%s:%u", list, host,
-			    port != 0 ? port : inv->cluster_port);
+		if ((host = named_host(inv, i)) != NULL)
+			list = pool_printf("%s,%s", list, host);
 	return list[0] == ',' ? list + 1 : NULL;
 }
 
@@ -133,11 +68,9 @@ named_hosts(const struct conf *inv)
 static bool
 requires_admission(const struct conf *c, const struct options *o)
 {
-	struct conf next = {.admission = c->admission};
-
-	strlcpy(next.interface, c->interface, sizeof(next.interface));
-	saved_admins_predict(&next, o->given[O_ADMISSION]);
-	return next.admission == ADMISSION_REQUIRE;
+	if (o->given[O_ADMISSION])
+		return c->admission == ADMISSION_REQUIRE;
+	return saved_admins_mode(c->interface) == ADMISSION_REQUIRE;
 }
 
 /*
@@ -146,9 +79,9 @@ requires_admission(const struct conf *c, const struct options *o)
  * ticket for many hosts covers, since these may be copies of one disk.
  */
 static void
-choose_name(
-    struct conf *c, const struct options *o, const struct invited_file *s)
+choose_name(const struct conf *c, struct options *o)
 {
+	const struct invited_file *s = &o->invited;
 	const struct conf_invitation *i = &c->invitation;
 	const bool is_invited = i->is_new && i->name[0] != '\0';
 	char name[NAME_MAX_LEN + 1];
@@ -161,10 +94,8 @@ choose_name(
 	else if (c->init || !requires_admission(c, o) ||
 		 !saved_names_get_signed(c->interface, name))
 		strlcpy(name, s->is_named ? s->name : "", sizeof(name));
-	if (name[0] == '\0')
-		return;
-	strlcpy(c->hostname, name, sizeof(c->hostname));
-	c->has_own_name = true;
+	if (name[0] != '\0')
+		settings_add(&o->sources.saved, O_HOSTNAME, name);
 }
 
 bool
@@ -223,44 +154,109 @@ read_invitation(const char *file, struct conf *inv)
 
 /* The expulsion of that name would hit this host too. */
 static bool
-has_key_of_other_name(const struct conf *c, const struct invited_file *s)
+has_key_of_other_name(const struct conf *c, const struct options *o)
 {
+	const char *name = sources_value(&o->sources, O_HOSTNAME);
 	char last[NAME_MAX_LEN + 1];
 
-	if (s->name[0] != '\0')
-		return strcmp(s->name, c->hostname) != 0;
+	if (name == NULL)
+		name = c->hostname;
+	if (o->invited.name[0] != '\0')
+		return strcmp(o->invited.name, name) != 0;
 	if (saved_names_get_signed(c->interface, last))
-		return strcmp(last, c->hostname) != 0;
+		return strcmp(last, name) != 0;
 	/* A disk image may contain the key of a first start, made when the package was
 	 * installed. */
 	return c->invitation.ticket.sig.kind == RECORD_TICKET;
 }
 
-/* Returns NULL, or the reason why this host cannot start with the invitation. */
-static const char *
-apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
-    const struct invited_file *s)
+/* The inviter may have a port such as 443, for which this host's unit lacks the capability. */
+static uint16_t
+bindable_port(struct options *o, enum opt_id id, uint16_t port)
 {
-	uint8_t hash[crypto_generichash_BYTES_MIN];
+	if (port == 0 || service_may_bind(port))
+		return port;
+	if (!o->given[id])
+		options_warn(o,
+		    "this host may not listen at the invitation's --%s %u, so "
+		    "it uses the default",
+		    opts[id].name, port);
+	return 0;
+}
+
+/* The first start with an invitation decides on the ports, since a command has more
+ * capabilities than a unit. */
+static void
+take_settings(struct options *o, const struct conf *inv, bool is_new)
+{
+	struct invited_file *s = &o->invited;
+
+	if (is_new) {
+		s->cluster_port = bindable_port(
+		    o, O_CLUSTER_PORT, inv->cluster_port);
+		s->wireguard_port = bindable_port(
+		    o, O_WIREGUARD_PORT, inv->wireguard_port);
+		s->drops_domain = s->drops_join = false;
+	}
+	s->overlay = inv->overlay;
+	s->allow_static = inv->allow_static;
+	if (!s->drops_domain)
+		strlcpy(s->domain, inv->ranges.domains.members, DOMAIN_SIZE);
+	if (!s->drops_join)
+		s->join = named_hosts(inv);
+}
+
+/* Returns -1 if there are too many. */
+static int
+add_join_hosts(struct conf *c, const struct options *o, const struct conf *inv)
+{
+	const bool drops_names = o->invited.drops_join ||
+				 o->sources.dropped.value[O_JOIN] != NULL;
+	const uint16_t port = o->given[O_CLUSTER_PORT]
+				  ? c->cluster_port
+				  : o->invited.cluster_port;
 	uint32_t i;
 
-	for (i = 0; i < inv->njoin; i++)
+	for (i = 0; i < inv->njoin; i++) {
+		if (drops_names && named_host(inv, i) != NULL)
+			continue;
 		if (value_join(inv->join[i], c) == -1)
-			return "more than 64 hosts to join: give fewer with "
-			       "--join";
-	/* A name without a port stands for the port of the invitation too. */
-	for (i = 0; i < inv->njoin && o->given[O_CLUSTER_PORT]; i++)
-		if (c->cluster_port != inv->cluster_port &&
+			return -1;
+		/* A host without a port stands for the port of the invitation too. */
+		if (port != inv->cluster_port &&
 		    strchr(inv->join[i], ':') == NULL)
 			(void)value_join(pool_printf("%s:%u", inv->join[i],
 					     inv->cluster_port),
 			    c);
+	}
+	return 0;
+}
+
+/* Returns whether the invitation differs from the last one. */
+static bool
+take_fingerprint(struct invited_file *s, const struct conf *inv)
+{
+	const char *last = pool_printf("%s", s->fingerprint);
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+
 	(void)crypto_generichash(hash, sizeof(hash), inv->invitation.secret,
 	    INVITE_SECRET_LEN, NULL, 0);
 	sodium_bin2hex(
-	    o->fingerprint, sizeof(o->fingerprint), hash, sizeof(hash));
+	    s->fingerprint, sizeof(s->fingerprint), hash, sizeof(hash));
+	return strcmp(last, s->fingerprint) != 0;
+}
+
+/* Returns NULL, or the reason why this host cannot start with the invitation. */
+static const char *
+apply_invitation(struct conf *c, struct options *o, const struct conf *inv)
+{
+	char admins[ADMINS_TEXT];
+
 	c->invitation = inv->invitation;
-	c->invitation.is_new = strcmp(s->fingerprint, o->fingerprint) != 0;
+	c->invitation.is_new = take_fingerprint(&o->invited, inv);
+	take_settings(o, inv, c->invitation.is_new);
+	if (add_join_hosts(c, o, inv) == -1)
+		return "more than 64 hosts to join: give fewer with --join";
 	if (c->invitation.is_new &&
 	    invitation_contradicts(c->interface, inv, O_ADMIN_KEY,
 		sources_value(&o->sources, O_ADMIN_KEY))) {
@@ -271,8 +267,6 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 		    "--admin-key has none of the invitation's keys; "
 		    "remove it, unless one key has replaced the other");
 	}
-	choose_name(c, o, s);
-	o->is_clone = has_key_of_other_name(c, s);
 	if (c->invitation.is_new && inv->nkeys == 0 && o->given[O_ADMISSION] &&
 	    c->admission == ADMISSION_OFF)
 		return "it cannot be used with --admission off";
@@ -280,13 +274,10 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	c->nkeys = inv->nkeys;
 	memcpy(c->mesh, inv->mesh, MESH_ID_LEN);
 	c->v1_ended = inv->v1_ended;
-	if (c->admins.n == 0 &&
-	    (c->invitation.is_new || !saved_admins_exist(c->interface)))
-		c->admins = inv->admins;
+	if (c->invitation.is_new || !saved_admins_exist(c->interface))
+		settings_add(&o->sources.saved, O_ADMIN_KEY,
+		    admins_str(&inv->admins, admins));
 	o->invited_rules = inv->required_rules;
-	o->invited = (struct mesh_settings){inv->overlay, inv->cluster_port,
-	    inv->wireguard_port, inv->allow_static, "", named_hosts(inv)};
-	strlcpy(o->invited.domain, inv->ranges.domains.members, DOMAIN_SIZE);
 	return NULL;
 }
 
@@ -319,8 +310,7 @@ invitation_fetch(const char *file, char text[INVITATION_MAX])
 
 /* Apply the invitation that `wesher up` has kept. Returns NULL, or an error message. */
 static const char *
-apply_kept_invitation(
-    struct conf *c, struct options *o, const struct invited_file *s)
+apply_kept_invitation(struct conf *c, struct options *o)
 {
 	char text[INVITATION_MAX];
 	const char *error = "it is damaged; give it again";
@@ -328,20 +318,18 @@ apply_kept_invitation(
 
 	strlcpy(text, o->next.invitation, sizeof(text));
 	if (invitation_read(text, &inv) == 0)
-		error = apply_invitation(c, o, &inv, s);
+		error = apply_invitation(c, o, &inv);
 	sodium_memzero(&inv, sizeof(inv));
 	return error;
 }
 
 /* Returns NULL, or an error message. */
 static const char *
-apply_invitation_file(struct conf *c, struct options *o, char *const *envp,
-    const struct invited_file *s)
+apply_invitation_file(struct conf *c, struct options *o, char *const *envp)
 {
 	struct conf inv = {0};
 	const int error = read_invitation(o->invitation_file, &inv);
-	const char *failed = error == 0 ? apply_invitation(c, o, &inv, s)
-					: NULL;
+	const char *failed = error == 0 ? apply_invitation(c, o, &inv) : NULL;
 
 	sodium_memzero(&inv, sizeof(inv));
 	if (error == 0)
@@ -362,25 +350,23 @@ const char *
 invitation_apply(struct conf *c, struct options *o, char *const *envp)
 {
 	const char *error = NULL;
-	struct invited_file s = {0};
 
 	/* Roll back an unfinished start first. No earlier step reads root's files. */
 	if (!o->only_check)
 		start_undo_recover(c->interface);
+	o->invited = (struct invited_file){0};
 	if (!c->init)
-		load(c->interface, &s);
-	o->invited = s.mesh_settings;
-	strlcpy(o->invited_as, s.name, sizeof(o->invited_as));
+		invited_file_load(c->interface, &o->invited);
 	if (o->invitation_file != NULL)
-		error = apply_invitation_file(c, o, envp, &s);
+		error = apply_invitation_file(c, o, envp);
 	if (error != NULL)
 		return pool_printf("--invitation-file %s: %s",
 		    value_for_error(o->invitation_file), error);
 	if (o->uses_next && o->next.invitation[0] != '\0' &&
-	    (error = apply_kept_invitation(c, o, &s)) != NULL)
+	    (error = apply_kept_invitation(c, o)) != NULL)
 		return pool_printf("the invitation of `wesher up`: %s", error);
-	if (!c->invitation.is_set)
-		choose_name(c, o, &s);
-	apply_settings(c, o, &o->invited);
+	choose_name(c, o);
+	o->is_clone = c->invitation.is_set && has_key_of_other_name(c, o);
+	add_to_source(&o->sources, o->invited);
 	return NULL;
 }

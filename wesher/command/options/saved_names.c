@@ -70,7 +70,8 @@ read_former(struct names *n, char *line, const char *present)
 static void
 plan(struct names *n, const struct conf *c, const struct options *o, char *old)
 {
-	const char *last = old[0] != '\0' ? strsep(&old, "\n") : o->invited_as;
+	const char *last = old[0] != '\0' ? strsep(&old, "\n")
+					  : o->invited.name;
 
 	if (c->admission == ADMISSION_OFF)
 		return;

@@ -166,10 +166,12 @@ save_required_version(const char *interface, uint32_t version)
 	const char *path = root_file_path(interface, RULES_SUFFIX);
 	const int fd = open(path, FILE_O_WRITE | O_CREAT, 0600);
 
-	if (pwrite(fd, head, sizeof(head), 0) == -1 || fsync(fd) == -1)
+	if (pwrite(fd, head, sizeof(head), 0) == -1 || fsync(fd) == -1) {
 		log_warn("cannot write %s, so the next start needs the "
 			 "invitation, too",
 		    path);
+		root_file_note_failure();
+	}
 	close(fd);
 }
 

@@ -145,10 +145,20 @@ first_unprivileged_port(void)
 	return first;
 }
 
+bool
+service_may_bind(uint16_t port)
+{
+	uint64_t caps;
+
+	if (caps_get(&caps) == -1 || (caps & CAP_BIT(CAP_NET_BIND_SERVICE)))
+		return true;
+	return port >= first_unprivileged_port();
+}
+
 static int
 check_port(const char *option, uint16_t port, char *err, size_t errlen)
 {
-	if (port >= first_unprivileged_port())
+	if (service_may_bind(port))
 		return 0;
 	snprintf(err, errlen,
 	    "cannot use --%s %u: a port below 1024 needs CAP_NET_BIND_SERVICE, "
@@ -200,10 +210,8 @@ service_check_capabilities(const struct conf *c, const struct runas *as,
 
 	if (caps_get(&caps) == -1)
 		return 0;
-	if (!(caps & CAP_BIT(CAP_NET_BIND_SERVICE)) &&
-	    (check_port("cluster-port", c->cluster_port, err, errlen) == -1 ||
-		check_port("wireguard-port", c->wireguard_port, err, errlen) ==
-		    -1))
+	if (check_port("cluster-port", c->cluster_port, err, errlen) == -1 ||
+	    check_port("wireguard-port", c->wireguard_port, err, errlen) == -1)
 		return -1;
 	if (caps & CAP_BIT(CAP_CHOWN))
 		return 0;

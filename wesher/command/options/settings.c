@@ -18,7 +18,8 @@ static struct block {
 
 const char *const source_names[] = {[SOURCE_FLAG] = "flag",
     [SOURCE_ENVIRONMENT] = "environment",
-    [SOURCE_FILE] = "file"};
+    [SOURCE_FILE] = "file",
+    [SOURCE_SAVED] = "saved"};
 
 char *
 pool_alloc(size_t size)
@@ -183,26 +184,34 @@ path_is_permanent(const char *path)
 static const struct settings *
 layer(const struct sources *s, enum source source)
 {
-	return source == SOURCE_FLAG	      ? &s->flags
-	       : source == SOURCE_ENVIRONMENT ? &s->variables
-					      : &s->file.settings;
+	const struct settings *const layers[] = {
+	    &s->flags, &s->variables, &s->file.settings, &s->saved};
+
+	return layers[source];
 }
 
 enum source
 sources_origin(const struct sources *s, enum opt_id id)
 {
-	enum source source = SOURCE_FLAG;
+	enum source source;
 
-	while (source < SOURCE_FILE &&
-	       settings_overrider(layer(s, source), id) == NOPTS)
-		source++;
-	return source;
+	for (source = SOURCE_FLAG; source <= SOURCE_SAVED; source++)
+		if (settings_overrider(layer(s, source), id) != NOPTS)
+			return source;
+	return SOURCE_FILE; /* where the option would be set */
 }
 
 const char *
 sources_value(const struct sources *s, enum opt_id id)
 {
 	return layer(s, sources_origin(s, id))->value[id];
+}
+
+const char *
+sources_given(const struct sources *s, enum opt_id id)
+{
+	return sources_origin(s, id) == SOURCE_SAVED ? NULL
+						     : sources_value(s, id);
 }
 
 const char *

@@ -53,6 +53,7 @@ store(const struct start_record *r, const char *path)
 	fprintf(out, "path=%s%c", f->path, '\0');
 	put_settings(out, "flag.", &r->sources.flags);
 	put_settings(out, "variable.", &r->sources.variables);
+	put_settings(out, "dropped.", &r->sources.dropped);
 	put_settings(out, "fixed.", &r->fixed);
 	put_settings(out, "hash.", &r->hashes);
 	fputc('\0', out);
@@ -114,6 +115,7 @@ load(struct start_record *r, const char *path)
 		has_file |= strcmp(p, "has-file=1") == 0;
 		get_setting(p, "flag.", &r->sources.flags);
 		get_setting(p, "variable.", &r->sources.variables);
+		get_setting(p, "dropped.", &r->sources.dropped);
 		get_setting(p, "fixed.", &r->fixed);
 		get_setting(p, "hash.", &r->hashes);
 	}
@@ -204,6 +206,7 @@ trial_apply(const char *interface, struct sources *s)
 		return false;
 	s->file = trial.sources.file;
 	s->variables = trial.sources.variables;
+	s->dropped = trial.sources.dropped;
 	return true;
 }
 

@@ -165,6 +165,54 @@ test_comments_stay(void **state)
 	}
 }
 
+static void
+an_empty_value_does_not_renumber_a_member(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up --overlay-net 172.28.0.0/16" JOIN);
+	works("wesher down");
+	refused("give --overlay-net 10.0.0.0/8", "wesher up --overlay-net=");
+	refused("would renumber", "wesher up --overlay-net=" JOIN);
+	works("wesher up --overlay-net 10.0.0.0/8");
+	works("wesher set --overlay-net=");
+}
+
+static void
+an_empty_value_does_not_open_a_host(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher --require-rules 3 --admin-key " ADMIN_KEY JOIN);
+	refused("--admission off", "wesher set --admin-key=");
+	refused("give off, warn or require", "wesher set --admission=");
+	refused("--require-rules none", "wesher set --require-rules=");
+	works("wesher set --require-rules none");
+	assert_int_equal(stand_in->conf.required_rules, 0);
+}
+
+static void
+none_is_a_name_except_in_the_flags_of_a_command(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher --domain none" JOIN);
+	assert_string_equal(stand_in->conf.ranges.domains.members, "none");
+	works("wesher set --domain none,corp.example=192.0.2.53");
+	assert_string_equal(stand_in->conf.ranges.domains.members, "");
+	assert_int_equal(stand_in->conf.ranges.domains.n, 1);
+}
+
+static void
+rest_above_takes_zero(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher up --rest-above 0" JOIN);
+	assert_int_equal(stand_in->conf.rest_above, 0);
+	refused("from 0 to 65535", "wesher set --rest-above 65536");
+}
+
 int
 main(void)
 {
@@ -177,7 +225,11 @@ main(void)
 	    T(test_a_host_that_never_joined_may_begin_anew),
 	    T(test_a_renamed_host_keeps_its_name),
 	    T(test_files_that_cannot_serve),
-	    T(test_a_broken_file_stops_only_starts), T(test_comments_stay)};
+	    T(test_a_broken_file_stops_only_starts), T(test_comments_stay),
+	    T(an_empty_value_does_not_renumber_a_member),
+	    T(an_empty_value_does_not_open_a_host),
+	    T(none_is_a_name_except_in_the_flags_of_a_command),
+	    T(rest_above_takes_zero)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,179 @@
+/*
+ * wesher up --new-mesh founds a mesh with signed members. A script or a user whose session has
+ * dropped repeats the command. So on a host whose mesh has this administrator's key, it keeps
+ * that mesh, and only finishes what is missing.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "wesher/command/cli/cli_int.h"
+
+#define RELAY_PORT_FIRST 51900
+#define RELAY_PORT_COUNT 50
+
+/* A different mesh of this host may have the first range. */
+static const char *
+choose_relay_ports(void)
+{
+	const unsigned first = free_port(RELAY_PORT_FIRST, RELAY_PORT_COUNT);
+
+	return pool_printf("%u-%u", first, first + RELAY_PORT_COUNT - 1);
+}
+
+/* Is the command's key an administrator of the last start? This needs no passphrase. */
+static bool
+has_key_of_saved_mesh(struct change *ch, const struct options *o)
+{
+	struct admin_key *k = &ch->session.key;
+	struct admins saved;
+
+	if (!saved_admins_read(ch->conf.interface, &saved))
+		return false;
+	if (admin_key_has_no_file(o)) {
+		if (ssh_agent_choose(&saved, k->pub) != NULL)
+			return false;
+	} else if (access(o->admin_file, F_OK) == -1)
+		return false;
+	return admin_key_find(k, o, &saved) == 0 && admins_have(&saved, k->pub);
+}
+
+enum founding { FOUNDING_NEW, FOUNDING_REPEATED, FOUNDING_REFUSED };
+
+static enum founding
+judge_present_mesh(struct change *ch, const struct options *o)
+{
+	const unsigned saved = saved_state_inspect(&ch->conf, ch, sizeof(*ch));
+	const bool is_unused = (saved & SAVED_IS_UNUSED) &&
+			       !(health_get(ch) & HEALTH_JOINED);
+	const bool discards_mesh = ch->has_next && ch->options.next.init;
+	char name[NAME_MAX_LEN + 1];
+
+	if (!ch->daemon.is_running &&
+	    (discards_mesh || !(saved & SAVED_EXISTS)))
+		return FOUNDING_NEW;
+	/* A bare `wesher` founds such a mesh, also for somebody who only wanted to see the help. */
+	if (is_unused && !saved_admins_exist(ch->conf.interface))
+		return FOUNDING_NEW;
+	if (!has_key_of_saved_mesh(ch, o))
+		return FOUNDING_REFUSED;
+	/* The first command was interrupted before it signed anything. */
+	if (is_unused && !saved_names_get_signed(ch->conf.interface, name))
+		return FOUNDING_NEW;
+	return FOUNDING_REPEATED;
+}
+
+static void
+add_cluster_key(struct change *ch)
+{
+	struct next_start *n = &ch->options.next;
+	uint8_t key[CLUSTER_KEY_LEN];
+
+	/* What an earlier command has left for the next start does not count. */
+	if (!ch->has_next)
+		sodium_memzero(n, sizeof(*n));
+	ch->has_next = true;
+	if (n->keys[0] != '\0')
+		return;
+	randombytes_buf(key, sizeof(key));
+	key_str(key, n->keys);
+	sodium_memzero(key, sizeof(key));
+}
+
+int
+new_mesh_begin(
+    struct change *ch, const struct options *o, struct settings *edits)
+{
+	const struct sources *s = &ch->options.sources;
+	const enum founding founding = judge_present_mesh(ch, o);
+
+	if (founding == FOUNDING_REFUSED)
+		return ERROR(-1,
+		    "--new-mesh: this host is already in a mesh; to discard "
+		    "that one, run `wesher down`, and add --init");
+	if (founding == FOUNDING_REPEATED)
+		return 0;
+	ch->options.new_mesh = true;
+	add_cluster_key(ch);
+	edits->value[O_JOIN] = "";
+	if (edits->value[O_RELAY] == NULL &&
+	    sources_value(s, O_RELAY) == NULL &&
+	    config_why_read_only(&s->file) == NULL)
+		edits->value[O_RELAY] = choose_relay_ports();
+	return 0;
+}
+
+/* Ask for the passphrase before the start, so that a mistake leaves no half-made mesh. */
+static int
+prepare_admin_key(struct change *ch, const struct options *o)
+{
+	struct admin_key *k = &ch->session.key;
+	struct next_start *n = &ch->options.next;
+
+	if (access(o->admin_file, F_OK) == -1 &&
+	    !ch->options.given[O_ADMIN_KEY]) {
+		if (admin_create(k, o) == -1)
+			return -1;
+	} else if (k->file == NULL &&
+		   admin_key_find(k, o, &ch->conf.admins) == -1)
+		return -1;
+	if (session_unlock(&ch->session) != 0)
+		return -1;
+	if (ch->options.given[O_ADMIN_KEY] &&
+	    !admins_have(&ch->conf.admins, k->pub))
+		return ERROR(-1,
+		    "--admin-key lacks the key of --admin-file; add "
+		    "it, or give --admin-key=");
+	key_str(k->pub, n->admins);
+	return 0;
+}
+
+/* This comes before the passphrase, while a different choice costs nothing. */
+static void
+show_overlay(const struct ipnet *overlay)
+{
+	const struct ipnet used = kernel_route_within(overlay);
+
+	fprintf(stderr, "the overlay network is %s\n", IPNET_STR(overlay));
+	if (used.ip.len != 0)
+		log_warnx("this host has a route to %s, whose hosts members "
+			  "can hide; consider a smaller, unused --overlay-net, "
+			  "such as 172.28.0.0/16",
+		    IPNET_STR(&used));
+}
+
+int
+new_mesh_prepare(struct change *ch, const struct options *o)
+{
+	if (ch->options.given[O_ADMISSION] &&
+	    ch->conf.admission == ADMISSION_OFF)
+		return ERROR(
+		    -1, "--new-mesh cannot be used with --admission off");
+	if (!ch->options.new_mesh) {
+		fputs("this host keeps its mesh, which has this "
+		      "administrator's key\n",
+		    stderr);
+		return 0;
+	}
+	show_overlay(&ch->conf.overlay);
+	return prepare_admin_key(ch, o);
+}
+
+int
+new_mesh_finish(struct change *ch)
+{
+	const struct conf *c = &ch->conf;
+
+	if (session_open(&ch->session) != 0 ||
+	    (!ch->session.host.admitted &&
+		session_admit_self(&ch->session) != 0))
+		return ERROR(-1, "the mesh runs, but this host is not admitted "
+				 "yet; repeat the command");
+	printf("open these ports in its firewall: TCP %u; UDP %u, %u",
+	    c->cluster_port, c->cluster_port, c->wireguard_port);
+	if (c->relay.first != 0)
+		printf(", %u-%u", c->relay.first, c->relay.last);
+	printf("\nthen add each host with: wesher invite NAME%s\n",
+	    interface_option(c->interface));
+	return 0;
+}
