@@ -123,6 +123,7 @@ const struct control_command control_commands[] = {
     {"forget", "NAME", true, .change = mesh_forget},
     {"join", "HOST[:PORT]", true, .change = mesh_join_now},
     {"doctor-found", "JSON", true, .change = mesh_doctor_found},
+    {"applied", NULL, true, .change = mesh_applied},
     {"joined", NULL, true, .change = mesh_joined},
     {"log-level", "LEVEL", true, .change = set_log_level},
     {"rotate-key", "[now]", true, .start = mesh_rotate},

@@ -99,6 +99,8 @@ dispatch_filter_state(struct priv *p)
 		r.filter |= POLICY_FILTER_HAS_RULES;
 	if (p->access.is_unsaved)
 		r.filter |= POLICY_FILTER_UNSAVED;
+	if (t->held_since != 0)
+		r.filter |= POLICY_FILTER_HELD;
 	if (r.error != 0 || policy_awaits_rules(&p->env))
 		r.filter |= POLICY_FILTER_DENIES |
 			    (t->is_cut ? POLICY_FILTER_NO_TUNNELS : 0);

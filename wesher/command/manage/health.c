@@ -23,6 +23,8 @@
 #define NAME_WAIT	   90
 #define MESH_WAIT	   30
 #define OTHER_TUNNELS_WAIT 5
+#define TABLE_WAIT \
+	7 /* wesher-policy keeps the last run's table for up to 5 s. */
 
 struct query {
 	struct change *change;
@@ -239,12 +241,29 @@ health_has_former_key(struct change *ch)
 	    .change = ch, .read = has_other_key, .key = KEY_STR(key)});
 }
 
+static unsigned
+is_error(const struct query *q, const json_t *answer)
+{
+	(void)q;
+	return reply_has_text(answer, "error");
+}
+
+void
+health_await_applied(struct change *ch)
+{
+	const struct query q = {
+	    .change = ch, .command = "applied", .read = is_error};
+	const int64_t end = clock_now() + TABLE_WAIT * US_PER_S;
+
+	while (ask(q) != 0 && clock_now() < end)
+		(void)poll(NULL, 0, POLL_INTERVAL);
+}
+
 /* A daemon of 1.3 lacks the command, and saves within a second. */
 static unsigned
 is_refusal(const struct query *q, const json_t *answer)
 {
-	(void)q;
-	if (!reply_has_text(answer, "error") ||
+	if (!is_error(q, answer) ||
 	    reply_is(answer, "error", "unknown command"))
 		return false;
 	return ERROR(true, "%s", REPLY_TEXT(answer, "error"));

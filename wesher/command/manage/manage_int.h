@@ -49,6 +49,8 @@ bool moves_port(const struct start_record *running, const struct conf *next);
 /* Wait until the daemon has all the wanted bits, has ended, or the time is up. Returns
  * its last bits. */
 unsigned health_await(struct change *ch, unsigned wanted, int seconds);
+/* Wait until a restarted daemon has replaced the nftables table of its last run. */
+void health_await_applied(struct change *ch);
 /* Refuse --bind-iface if this host or a member is behind NAT. Returns 0 or -1. */
 int health_check_bind_iface(struct change *ch);
 /* Does the daemon run with a different WireGuard key than the saved one? */

@@ -202,6 +202,7 @@ roll_back(struct change *ch, const char *reason, bool restarts, unsigned wanted)
 		 (health_await(ch, wanted, ROLLBACK_WAIT) & wanted) != wanted)
 		outcome = "so the earlier settings are back, though no member "
 			  "answers yet";
+	health_await_applied(ch);
 	log_errorx("%s, %s%s", reason, outcome, remark);
 	openlog("wesher", 0, LOG_DAEMON);
 	syslog(LOG_ERR, "%s, %s%s; event=rollback", reason, outcome, remark);
@@ -231,6 +232,7 @@ try_settings(struct change *ch, unsigned wanted, bool *has_left)
 	if ((ch->leaves_first && instance_end(d->interface, SIGINT) == -1) ||
 	    replace_daemon(ch, d->owner, ch->owner, &ch->options.sources) == -1)
 		return "the daemon did not start";
+	health_await_applied(ch);
 	health = health_await(ch, wanted, JOIN_WAIT);
 	if ((health & wanted) == wanted &&
 	    (!needs_caller || health_await_caller(ch, CALLER_WAIT)))

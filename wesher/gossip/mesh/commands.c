@@ -40,6 +40,20 @@ begin_command(struct mesh *m, int64_t now, char *reply, size_t len)
 }
 
 bool
+mesh_applied(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len)
+{
+	(void)none;
+	if (!begin_command(m, now, reply, len))
+		return false;
+	if (m->ruleset.filter & POLICY_FILTER_HELD)
+		return REFUSE(reply, len,
+		    "the nftables table is still that of the last run");
+	strlcpy(reply, "the settings are in force", len);
+	return true;
+}
+
+bool
 mesh_joined(
     struct mesh *m, int64_t now, const char *none, char *reply, size_t len)
 {

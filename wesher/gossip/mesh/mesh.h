@@ -128,6 +128,9 @@ bool mesh_join_now(
  */
 uint32_t mesh_rotate(
     struct mesh *m, int64_t now, const char *how, char *reply, size_t len);
+/* Are the settings of this start in force? */
+bool mesh_applied(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
 /* `wesher up` has seen the membership work: make it final, and save the state. */
 bool mesh_joined(
     struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
