@@ -38,7 +38,7 @@ static struct {
 	 * this start. */
 	char mark[NAME_SIZE];
 	char previous[NAME_SIZE];
-	bool is_active, becomes_previous;
+	bool is_active;
 } undo;
 
 /* Descriptors of PRIV_DIR and of the backup directory with the links. */
@@ -205,12 +205,16 @@ drop_backup(const struct dirs *d)
 }
 
 static void
-keep_backup(const struct dirs *d)
+commit(const struct dirs *d)
 {
-	if (rename_dir(d, undo.name, undo.previous))
-		return;
-	log_warn("cannot keep the previous membership in " PRIV_DIR "/%s",
-	    undo.previous);
+	/* Only a backup that is to be kept has the settings. */
+	if (faccessat(d->backup, SETTINGS_NAME, F_OK, 0) == 0) {
+		if (rename_dir(d, undo.name, undo.previous))
+			return;
+		log_warn("cannot keep the previous membership in " PRIV_DIR
+			 "/%s",
+		    undo.previous);
+	}
 	drop_backup(d);
 }
 
@@ -316,20 +320,31 @@ start_undo_is_needed(void)
 void
 start_undo_commit(void)
 {
-	finish_with(undo.becomes_previous ? keep_backup : drop_backup);
+	finish_with(commit);
+}
+
+void
+start_undo_commit_running(const char *interface)
+{
+	struct dirs d;
+
+	set_names(interface);
+	d = dirs_open();
+	if (d.backup != -1 && pidfile_is_held(interface))
+		commit(&d);
+	dirs_close(&d);
 }
 
 bool
 start_undo_keep_as_previous(const char *settings, size_t len)
 {
 	const struct dirs d = dirs_open();
+	const bool ok = undo.is_active &&
+			file_new(d.backup, SETTINGS_NAME, settings, len) == 0 &&
+			file_sync_dir(d.backup) == 0;
 
-	undo.becomes_previous =
-	    undo.is_active &&
-	    file_new(d.backup, SETTINGS_NAME, settings, len) == 0 &&
-	    file_sync_dir(d.backup) == 0;
 	dirs_close(&d);
-	return undo.becomes_previous;
+	return ok;
 }
 
 static int

@@ -103,6 +103,7 @@ replace_daemon(struct change *ch, enum owner from, enum owner to,
     const struct sources *sources)
 {
 	pid_t pid;
+	int status;
 
 	if (from == OWNER_COMMAND &&
 	    instance_end(ch->daemon.interface, SIGUSR1) == -1)
@@ -114,7 +115,10 @@ replace_daemon(struct change *ch, enum owner from, enum owner to,
 		return -1;
 	if ((pid = fork()) == 0)
 		become_daemon(ch, sources);
-	return process_wait(pid) == 0 ? 0 : -1;
+	/* If the child is killed while it waits, the daemon may be running all the same. */
+	if ((status = process_wait(pid)) == -1)
+		return pidfile_is_held(ch->daemon.interface) ? 0 : -1;
+	return status == 0 ? 0 : -1;
 }
 
 /* The earlier settings cannot start without their files, so follow one that has moved. */
@@ -234,6 +238,9 @@ try_settings(struct change *ch, unsigned wanted, bool *has_left)
 		return "the daemon did not start";
 	health_await_applied(ch);
 	health = health_await(ch, wanted, JOIN_WAIT);
+	/* It may have used its invitation by now, so it must keep the key that it has. */
+	if (health & HEALTH_ANSWERS)
+		start_undo_commit_running(d->interface);
 	if ((health & wanted) == wanted &&
 	    (!needs_caller || health_await_caller(ch, CALLER_WAIT)))
 		return NULL;
