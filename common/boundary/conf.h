@@ -33,8 +33,6 @@
 #define DEF_REST_ABOVE	   20
 #define DEF_FORGET	   (72 * 3600) /* seconds */
 #define DEF_USER	   "_wesher"
-#define DEF_ADMIN_DIR	   "/etc/wesher"
-#define DEF_ADMIN_FILE	   DEF_ADMIN_DIR "/admin.key"
 
 struct conf_relay {
 	uint16_t first, last; /* port range; 0: this host is no relay */

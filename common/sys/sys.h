@@ -171,8 +171,7 @@ int owned_check_path(const char *path, char real[PATH_MAX]);
  * link to a different file below etcdir is followed. fatal()s. */
 int owned_hosts_dir(const char *etcdir, char name[NAME_MAX + 1]);
 
-/* The Makefile defines STATE_DIR, and PRIV_DIR, which is accessible only to root. */
-#define RUN_DIR	      "/run/wesher"
+/* These belong to the system, and never move. pathnames.h.in has wesher's own. */
 #define ETC_DIR	      "/etc"
 #define PROGRAM_DIRS  "/usr/sbin:/usr/bin:/sbin:/bin"
 #define SYSLOG_SOCKET "/dev/log"

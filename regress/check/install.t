@@ -3,7 +3,8 @@
 # SANDBOX=no is refused.
 . "$(dirname "$0")/lib.sh"
 root=$OUT/root
-check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
+# Without -o all, a different PREFIX would relink the programs while other tests run them.
+check "make install" "$MAKE" -s -o all install DESTDIR="$root" PREFIX=/usr
 for f in sbin/wesher bin/wesher libexec/wesher-priv libexec/wesher-policy \
     libexec/wesher-gossip libexec/wesher-hosts share/wesher/recipes/wesher-hook; do
 	check "$f is executable" test -x "$root/usr/$f"
@@ -52,16 +53,40 @@ check "nothing in it is left open" not grep -q "@[A-Z]*@" "$unit"
 check "no file names another prefix" not grep -rI --exclude-dir=doc \
     /usr/local "$root"
 
-moves_state() {
-	set -- DESTDIR="$OUT/state" STATEDIR=/etc/state SYSCONFDIR=/opt/etc
-	"$MAKE" -n -W wesher/command/main.c all "$@" | grep -q 'PRIV_DIR=."/etc/state-priv"' &&
-	    "$MAKE" -s install "$@" && cd "$OUT/state/usr/local" &&
-	    grep -q '^RequiresMountsFor=/etc/state /etc/state-priv$' lib/systemd/system/wesher.service &&
-	    ! grep -r /var/lib lib share/wesher/apparmor | grep -v '\*\.json'
+# regress/e2e/service/moved-directories runs programs that were built in this way.
+check "make install with different directories" "$MAKE" -s -o all install DESTDIR="$OUT/dirs" \
+    SYSCONFDIR=/opt/conf STATEDIR=/etc/state RUNSTATEDIR=/opt/sockets
+moved=$OUT/dirs/usr/local
+# The units and profiles keep some on purpose, and so do the pages that mean the defaults.
+names_default() {
+	grep -rIE '(etc|etc/default|run|%t|var/lib)/wesher|@[A-Z]+@' "$moved" \
+	    --exclude-dir=apparmor --exclude=packaging.md --exclude=containers.md |
+	    grep -vE '/var/lib/wesher/[^/]*\.json|/etc/wesher(-state|/%i\.env)'
 }
-check "STATEDIR reaches the programs, the units and the profiles" eval '(moves_state)'
-check "no source names the state's directory" \
-    not eval "grep -rh '\"/var/lib/wesher' wesher priv common | grep -v GO_STATE_DIR"
+check "no file names a default directory" not names_default
+check "Go wesher's state does not move" \
+    grep -qF /var/lib/wesher/state.json "$moved/share/man/man8/wesher.8"
+check "the backup has the new paths" grep -qF \
+    ' opt/conf/wesher opt/conf/default/wesher etc/state etc/state-priv' \
+    "$moved/share/doc/wesher/operations.md"
+for line in 'RequiresMountsFor=/etc/state /etc/state-priv /opt/conf /opt/sockets' \
+    'ReadWritePaths=/etc -/opt/conf/wesher -/etc/state -/etc/state-priv' \
+    ReadWritePaths=-/opt/sockets/wesher Environment=RUNTIME_DIRECTORY=/opt/sockets/wesher \
+    EnvironmentFile=-/etc/wesher/%i.env EnvironmentFile=-/opt/conf/wesher/%i.env; do
+	check "the unit has $line" grep -qxF "$line" "$moved/lib/systemd/system/wesher@.service"
+done
+check "the guard creates the directory of its lock" \
+    grep -q "^ExecStartPre=.* /opt/sockets/wesher$" "$moved/lib/systemd/system/wesher-guard@.service"
+check "by default a page is installed as it is" cmp man/wesher.8 "$root/usr/share/man/man8/wesher.8"
+source_names_default() {
+	grep -rE '".*(etc|etc/default|run|var/lib)/wesher' wesher priv common |
+	    grep -vE 'define (GO_STATE|FALLBACK)_DIR'
+}
+check "no source names a default directory" not source_names_default
+links_with_ldlibs() {
+	test "$("$MAKE" -n -W common/log.c all LDLIBS=-lextra | grep -c ' -lextra$')" = 5
+}
+check "all programs are linked with LDLIBS" links_with_ldlibs
 
 # A stand-in for wesher-priv tells from where it was started.
 finds() { # WESHER PRIV
@@ -79,7 +104,7 @@ if [ "$(id -u)" = 0 ]; then
 	check "and through the link in bin" \
 	    finds "$OUT/moved/bin/wesher" "$OUT/moved/libexec/wesher-priv"
 	mv "$OUT/moved" "$root/usr"
-	"$MAKE" -s install DESTDIR="$OUT/lib" PREFIX=/usr SBINDIR=/usr/bin \
+	"$MAKE" -s -o all install DESTDIR="$OUT/lib" PREFIX=/usr SBINDIR=/usr/bin \
 	    LIBEXECDIR=/usr/lib/wesher
 	check "and in a distribution without libexec" finds \
 	    "$OUT/lib/usr/bin/wesher" "$OUT/lib/usr/lib/wesher/wesher-priv"
@@ -87,7 +112,7 @@ fi
 check "nothing lies outside of the prefix" test "$(ls "$root")" = usr
 
 staged() { # MAKE-ARGUMENT...
-	"$MAKE" -s DESTDIR="$OUT/staged" PREFIX=/usr LIBEXECDIR=/usr/lib/wesher "$@"
+	"$MAKE" -s -o all DESTDIR="$OUT/staged" PREFIX=/usr LIBEXECDIR=/usr/lib/wesher "$@"
 }
 removes_all() {
 	staged install && staged uninstall O="$OUT/unbuilt" &&
@@ -135,6 +160,11 @@ tests_without_lto() {
 	    grep -q -e --wrap "$OUT/commands" && not grep -e -flto "$OUT/commands"
 }
 check "make test builds without link-time optimization" tests_without_lto
+tests_with_defaults() {
+	"$MAKE" -n O="$OUT/lto" STATEDIR=/srv/w test >"$OUT/commands" &&
+	    grep -qF '@DIRS_MOVED@|0' "$OUT/commands" && not grep /srv/w "$OUT/commands"
+}
+check "and with the default directories" tests_with_defaults
 
 # As a program for a different machine, it cannot be run.
 foreign_without_sandbox() {

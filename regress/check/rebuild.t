@@ -16,6 +16,7 @@ add_source() { # NAME
 }
 new_tree() { # DIRECTORY
 	mkdir -p "$OUT/$1/common" && cd "$OUT/$1" && cp "$TOP/Makefile" . &&
+	    cp "$TOP/common/pathnames.h.in" common &&
 	    mkdir -p wesher/x/y && touch wesher/x/empty.c wesher/x/y/empty.c &&
 	    add_source first && add_source second
 }
@@ -64,4 +65,23 @@ removed_header() {
 	    echo "int second = 1;" >common/second.c && build
 }
 check "a removed header fails the build only while a source includes it" removed_header
+
+moved_directory() {
+	new_tree paths &&
+	    printf '#include "common/pathnames.h"\nchar dir[] = STATE_DIR;\n' >common/second.c &&
+	    build && build -n STATEDIR=/srv/w >"$OUT/said" && not grep 'first\.c$' "$OUT/said" &&
+	    build -q && build STATEDIR=/srv/w && grep /srv/w build/libcommon.a &&
+	    build -q STATEDIR=/srv/w
+}
+check "a different directory rebuilds only the objects that use it, and only once" moved_directory
+
+refuses() { # VARIABLE=VALUE
+	not build "$1" 2>"$OUT/said" && grep expected "$OUT/said" &&
+	    test "$(wc -l <"$OUT/said")" = 1
+}
+for setting in SYSCONFDIR=etc SYSCONFDIR= PREFIX=usr 'STATEDIR=/a b' "STATEDIR=/Ann's" \
+    STATEDIR=/srv/w/ STATEDIR=/ STATEDIR=/a/../b RUNSTATEDIR=/%t PRIVSTATEDIR=/var/lib/wesher \
+    "RUNSTATEDIR=/$(printf %064d 0)"; do
+	check "$setting is refused in one line" refuses "$setting"
+done
 done_testing

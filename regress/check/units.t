@@ -7,7 +7,7 @@ need shellcheck
 need apparmor_parser
 root=$OUT/root
 units=$root/usr/lib/systemd/system
-check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
+check "make install" "$MAKE" -s -o all install DESTDIR="$root" PREFIX=/usr
 for unit in wesher.service wesher@.service; do
 	check "$unit: nothing in it is left open" not grep -q '@[A-Z]*@' \
 	    "$units/$unit"

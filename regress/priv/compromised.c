@@ -17,6 +17,7 @@
 #include "common/boundary/handover.h"
 #include "common/boundary/hosts_msg.h"
 #include "common/nft/nft.h"
+#include "common/pathnames.h"
 #include "common/signed/signed.h"
 #include "common/sys/sys.h"
 #include "wesher/policy/remote/remote.h"
@@ -83,7 +84,8 @@ try_files(void)
 	tried("write /etc/passwd", opens("/etc/passwd", O_WRONLY));
 	tried("write /etc/hosts", opens("/etc/hosts", O_WRONLY));
 	tried("make a file in /etc", opens("/etc/new", O_WRONLY | O_CREAT));
-	tried("read the administrator's key", opens(DEF_ADMIN_FILE, O_RDONLY));
+	tried("read the administrator's key",
+	    opens(CONFIG_DIR "/admin.key", O_RDONLY));
 	tried("read the cluster key",
 	    opens("/var/lib/wesher/" DEF_INTERFACE "/state.json", O_RDONLY));
 	tried("open the administrators",

@@ -72,7 +72,7 @@ main(int argc, char **argv)
 	if (argc >= 1 && strcmp(argv[0], PRIV_PROGRAM) == 0)
 		return priv_task_main(argv, &conf);
 	service_forget_other();
-	config_use_dir(DEF_ADMIN_DIR);
+	config_use_dir(config_choose_dir());
 	ret = options_parse(argc, argv, environ, &conf, &o, err, sizeof(err));
 	options_wipe(argc, argv, environ);
 	if (ret == -1)

@@ -24,6 +24,7 @@
 
 #include "common/boundary/handover.h"
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/children/children.h"
 #include "wesher/gossip/gossip_int.h"

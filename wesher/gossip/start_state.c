@@ -17,6 +17,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/gossip/gossip_int.h"
 #include "wesher/shared/lib/host_port.h"
 #include "wesher/shared/lib/hosts_lookup.h"

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/pathnames.h"
 #include "wesher/policy/policy.h"
 
 /* The earlier document is invalidated only after the new one is on the disk. */

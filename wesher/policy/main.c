@@ -13,6 +13,7 @@
 
 #include <sodium.h>
 
+#include "common/pathnames.h"
 #include "common/sandbox/sandbox.h"
 #include "wesher/policy/policy.h"
 #include "wesher/policy/remote/remote.h"

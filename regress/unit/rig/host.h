@@ -39,6 +39,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/cli/cli.h"
 #include "wesher/command/client/client.h"
@@ -49,11 +50,15 @@
 #define OTHER_KEY "AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI="
 #define ADMIN_KEY "KRCznlYye0KGVa4klG+hc1A9KKCi+HI5ofr4V9Fx1ik="
 #define JOIN	  " --cluster-key " KEY " --join vps"
-#define CONF	  DEF_ADMIN_DIR "/wgoverlay.conf"
-#define HOOK	  "/run/hook"
-#define PROGRAM	  "/run/program" /* stands for each program of the daemon */
-#define SAVED	  PRIV_DIR "/wgoverlay"
-#define STATE	  STATE_DIR "/wgoverlay"
+#if DIRS_MOVED
+#error "these tests would write to the real directories; try make test"
+#endif
+
+#define CONF	CONFIG_DIR "/wgoverlay.conf"
+#define HOOK	"/run/hook"
+#define PROGRAM "/run/program" /* stands for each program of the daemon */
+#define SAVED	PRIV_DIR "/wgoverlay"
+#define STATE	STATE_DIR "/wgoverlay"
 
 /* All processes of a test share this. */
 static struct stand_in {
@@ -334,7 +339,7 @@ run_line(const char *line)
 		else
 			argv[argc++] = word;
 	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
-	config_use_dir(DEF_ADMIN_DIR);
+	config_use_dir(CONFIG_DIR);
 	if (options_parse(argc, argv, environ, &c, &o, err, sizeof(err)) == -1)
 		log_errorx("%s", err);
 	else
@@ -416,7 +421,7 @@ begin_host(void)
 	write_file("/etc/hosts", "");
 	write_script(PROGRAM, "exit 1");
 	shell("ip link set lo up");
-	assert_int_equal(mkdir(DEF_ADMIN_DIR, 0755), 0);
+	assert_int_equal(mkdir(CONFIG_DIR, 0755), 0);
 	assert_int_equal(sethostname("laptop", 6), 0);
 }
 

@@ -31,9 +31,9 @@ advise_backup(const char *file)
 int
 admin_create(struct admin_key *k, const struct options *o)
 {
-	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0 &&
-	    mkdir(DEF_ADMIN_DIR, 0755) == 0)
-		file_sync_parent(DEF_ADMIN_DIR);
+	if (strcmp(o->admin_file, config_admin_file()) == 0 &&
+	    mkdir(config_dir_in_use(), 0755) == 0)
+		file_sync_parent(config_dir_in_use());
 	if (admin_key_create(
 		k, o->admin_file, "passphrase-file", o->pass_file) == -1)
 		return -1;

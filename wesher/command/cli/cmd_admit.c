@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/shared/formats/formats.h"
 

@@ -5,6 +5,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/command/client/client.h"
 #include "wesher/command/launch/launch.h"

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/command/firewall/firewall.h"
 
@@ -169,7 +170,7 @@ delete_file(const char *path)
 		fatal("cannot delete %s", path);
 }
 
-/* DEF_ADMIN_DIR may have the administrator's key, so only known files go there. */
+/* CONFIG_DIR may have the administrator's key, so only known files go there. */
 static void
 purge(const struct instance *d)
 {

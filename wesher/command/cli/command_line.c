@@ -496,7 +496,7 @@ options_parse(int argc, char **argv, char **envp, struct conf *c,
 	conf_defaults(c);
 	memset(o, 0, sizeof(*o));
 	o->command = command_find("agent");
-	o->admin_file = DEF_ADMIN_FILE;
+	o->admin_file = config_admin_file();
 	o->expires = DEF_EXPIRES;
 	if (has_invitation_argument(argc, argv))
 		return fail(&p, "an invitation is a secret, and other users "

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/shared/formats/formats.h"
 #include "wesher/shared/lib/host_port.h"
@@ -103,8 +104,8 @@ const struct command commands[] = {
 	    "to each member of the mesh. Defaults are in "
 	    "parentheses. Most options also have a variable, like "
 	    "WESHER_BIND_ADDR for --bind-addr, and a line in wesher.conf(5).",
-	.example = "wesher --cluster-key-file /etc/wesher/cluster-key --join "
-	    "host1"},
+	.example = "wesher --cluster-key-file " CONFIG_DIR "/cluster-key "
+	    "--join host1"},
     {.name = "leave", .group = "Run", .run = leave_main, .root = true,
 	.options = OPTIONS(O_INTERFACE, O_NO_ETC_HOSTS, O_PRIV, O_YES),
 	.summary = "leave the mesh and stop the daemon",

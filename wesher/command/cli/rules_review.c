@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/cli/cli_int.h"
 #include "wesher/command/compiler/compiler.h"
 #include "wesher/shared/lib/text.h"

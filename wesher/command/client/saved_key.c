@@ -13,6 +13,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/client/client.h"
 #include "wesher/shared/state/state.h"
 

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/pathnames.h"
 #include "wesher/command/base/wait.h"
 #include "wesher/command/doctor/doctor_int.h"
 #include "wesher/command/kernel/kernel.h"

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/nft/nft.h"
+#include "common/pathnames.h"
 #include "wesher/command/firewall/firewall_int.h"
 #include "wesher/command/kernel/kernel.h"
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/launch/launch_int.h"
 

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/pathnames.h"
 #include "wesher/command/launch/launch_int.h"
 
 bool

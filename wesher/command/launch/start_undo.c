@@ -21,6 +21,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/launch/launch_int.h"
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/manage/manage_int.h"
 
@@ -100,9 +101,9 @@ static int
 refuse_unrepeatable(enum opt_id id, const char *value)
 {
 	return ERROR(-1,
-	    "--%s %s: a restart cannot read that; save it in " DEF_ADMIN_DIR
-	    ", and give that file to `wesher set`",
-	    opts[id].name, value);
+	    "--%s %s: a restart cannot read that; save it in %s, "
+	    "and give that file to `wesher set`",
+	    opts[id].name, value, config_dir_in_use());
 }
 
 static int

@@ -2,6 +2,7 @@
 #include <glob.h>
 #include <unistd.h>
 
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/manage/manage_int.h"
 #include "wesher/shared/lib/host_port.h"

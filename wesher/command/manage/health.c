@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/client/client.h"
 #include "wesher/shared/formats/formats.h"

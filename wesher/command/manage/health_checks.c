@@ -1,6 +1,7 @@
 /* Asks the running daemon whether a change would cut this host off. */
 #include <string.h>
 
+#include "common/pathnames.h"
 #include "wesher/command/manage/manage_int.h"
 #include "wesher/shared/lib/admins_str.h"
 #include "wesher/shared/lib/text.h"

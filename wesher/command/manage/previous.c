@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/manage/manage_int.h"
 
 static bool

@@ -1,4 +1,5 @@
 /* Lets a worker ask the daemon, for a command that stays root. */
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/manage/manage_int.h"
 

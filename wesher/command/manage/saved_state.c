@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/command/client/client.h"
 #include "wesher/command/manage/manage_int.h"

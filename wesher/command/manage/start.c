@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "common/sandbox/sandbox.h"
 #include "wesher/command/manage/manage_int.h"
 

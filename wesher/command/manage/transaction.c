@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/manage/manage_int.h"
 
 /* A start decides this before its exec, and commits in the process that waits for it. */

@@ -6,19 +6,64 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 
+#define FALLBACK_DIR "/etc/wesher"
+
 static const char *config_dir = "/nonexistent";
+
+/* Directories do not count, because the state may be one. Nor does INTERFACE.env, which
+ * the unit reads from both places. What this user cannot list is taken to have files. */
+static bool
+has_files(const char *dir)
+{
+	bool found = false;
+	glob_t g = {0};
+	size_t i;
+
+	if (access(dir, R_OK) == -1)
+		return errno == EACCES;
+	(void)glob(pool_printf("%s/*", dir), GLOB_MARK, NULL, &g);
+	for (i = 0; i < g.gl_pathc; i++)
+		if (fnmatch("*/", g.gl_pathv[i], 0) != 0 &&
+		    fnmatch("*.env", g.gl_pathv[i], 0) != 0)
+			found = true;
+	globfree(&g);
+	return found;
+}
+
+const char *
+config_choose_dir(void)
+{
+	if (strcmp(CONFIG_DIR, FALLBACK_DIR) == 0 || has_files(CONFIG_DIR))
+		return CONFIG_DIR;
+	return has_files(FALLBACK_DIR) ? FALLBACK_DIR : CONFIG_DIR;
+}
 
 void
 config_use_dir(const char *dir)
 {
 	config_dir = dir;
+}
+
+const char *
+config_dir_in_use(void)
+{
+	return config_dir;
+}
+
+const char *
+config_admin_file(void)
+{
+	return pool_printf("%s/admin.key", config_dir);
 }
 
 const char *

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 #include "wesher/shared/lib/admins_str.h"
 

@@ -14,6 +14,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 
 #define NAMES_SUFFIX	 ".names"

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 #include "wesher/shared/lib/admins_str.h"
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 #include "wesher/shared/state/state.h"
 
@@ -116,10 +117,10 @@ service_file_error(const char *path, int error, char *const *envp)
 		if (service_is_unit(envp) &&
 		    (error == ENOENT || error == EACCES) &&
 		    strncmp(path, hidden[i].dir, strlen(hidden[i].dir)) == 0)
-			return pool_printf(
-			    "cannot open it: %s; the unit hides %s (%s), try "
-			    "/etc/wesher",
-			    strerror(error), hidden[i].dir, hidden[i].setting);
+			return pool_printf("cannot open it: %s; the unit hides "
+					   "%s (%s), try %s",
+			    strerror(error), hidden[i].dir, hidden[i].setting,
+			    config_dir_in_use());
 	if (error == EACCES && geteuid() == 0 && stat(path, &st) == 0 &&
 	    st.st_uid != 0)
 		return pool_printf(

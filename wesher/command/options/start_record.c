@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 
 #define RECORD_BYTES_LIMIT ((size_t)8 * CONFIG_BYTES_MAX)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/options/options_int.h"
 
 #define ENV_FILE_MAX	  65536
@@ -143,8 +144,7 @@ variables_warn_unused(const char *interface, const struct sources *used)
 	enum opt_id id;
 
 	variables_read(SERVICE_ENV_FILE, &service, origin);
-	variables_read(
-	    pool_printf(DEF_ADMIN_DIR "/%s.env", interface), &service, origin);
+	variables_read(config_path(interface, ".env"), &service, origin);
 	for (id = 0; id < NOPTS; id++)
 		if (service.value[id] != NULL && opt_is_setting(id) &&
 		    !opt_gives_key(id) && sources_value(used, id) == NULL)
@@ -253,6 +253,5 @@ variables_warn_dropped(const char *interface, char *const *envp)
 {
 	check_file(SERVICE_ENV_FILE, envp);
 	if (strcmp(interface, DEF_INTERFACE) != 0)
-		check_file(
-		    pool_printf(DEF_ADMIN_DIR "/%s.env", interface), envp);
+		check_file(config_path(interface, ".env"), envp);
 }

@@ -14,6 +14,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/command/launch/launch.h"
 #include "wesher/command/sign/sign_int.h"
 

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/pathnames.h"
 #include "wesher/gossip/mesh/mesh_int.h"
 
 /* `wesher invite` may have to wait until a person confirms the prompts of ssh-agent. */

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/pathnames.h"
 #include "common/signed/signed.h"
 #include "wesher/gossip/routes/routes_int.h"
 

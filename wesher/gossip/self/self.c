@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/pathnames.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/self/self.h"
 #include "wesher/shared/lib/private_addr.h"

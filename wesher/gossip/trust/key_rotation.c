@@ -17,6 +17,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "common/pathnames.h"
 #include "wesher/gossip/trust/trust_int.h"
 #include "wesher/shared/lib/event.h"
 #include "wesher/shared/lib/random.h"

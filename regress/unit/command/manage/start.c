@@ -98,8 +98,8 @@ test_the_advice_for_a_config_map(void **state)
 {
 	(void)state;
 	begin_host();
-	write_file(DEF_ADMIN_DIR "/..data", "mtu 1300\n");
-	shell("cd " DEF_ADMIN_DIR "; ln -s ..data " CONF "; chmod 777 .;"
+	write_file(CONFIG_DIR "/..data", "mtu 1300\n");
+	shell("cd " CONFIG_DIR "; ln -s ..data " CONF "; chmod 777 .;"
 	      "mount -o bind,ro . .");
 	refused("name the file with -f", "wesher" JOIN);
 	works("wesher -f " CONF JOIN);

@@ -40,7 +40,7 @@ test_a_start_by_hand(void **state)
 {
 	(void)state;
 	begin_host();
-	write_file(DEF_ADMIN_DIR "/wgoverlay.env", "WESHER_MTU=1380\n");
+	write_file(CONFIG_DIR "/wgoverlay.env", "WESHER_MTU=1380\n");
 	answers(0, "sets mtu, but only the service", "wesher -n");
 	works("wesher -n --mtu 1380");
 	assert_string_equal(said, "configuration OK\n");

@@ -3,6 +3,7 @@
  * announces that, which key it uses for whom, and what the command answers. The
  * test plays the members.
  */
+#include "common/pathnames.h"
 #include "regress/unit/rig/mesh.h"
 
 #define LEN 44 /* of the message with a key */
