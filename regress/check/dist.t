@@ -41,6 +41,35 @@ no_git() {
 	    grep -q 'commit' "$OUT/said"
 }
 check "no commit, no tarball, also inside a different repository" no_git
+
+# A small clone with local changes. The stand-in for dpkg-buildpackage compiles nothing.
+clone=$OUT/clone
+mkdir "$clone" "$OUT/stubs"
+cp -R --parents .gitignore Makefile dist man/news.md regress/unit/common/addr.c "$clone"
+(
+	cd "$clone" || exit
+	touch edited.c deleted.c
+	git init -q && git add . &&
+	    git -c user.name=test -c user.email=test@wesher.invalid commit -qm first
+	echo patch | tee edited.c new.c >ignored.o
+	rm deleted.c
+)
+printf '#!/bin/sh\ntar -cf ../wesher_stub.deb -C .. "${PWD##*/}"\n' >"$OUT/stubs/dpkg-buildpackage"
+chmod +x "$OUT/stubs/dpkg-buildpackage"
+packs_changes() { # TARGET FILE
+	PATH=$OUT/stubs:$PATH "$MAKE" -s -C "$clone" O=out "$1" 2>"$OUT/said" &&
+	    grep new.c "$OUT/said" || return 1
+	for f in edited.c new.c; do
+		tar -xOf "$clone/out/$2" "wesher-$version/$f" | grep patch || return 1
+	done
+	! tar -tf "$clone/out/$2" | grep -e deleted.c -e ignored.o -e /out/
+}
+check "make dist packs local changes, and lists them" packs_changes dist "wesher-$version.tar.gz"
+if command -v dh >/dev/null; then
+	check "so does make deb" packs_changes deb deb/wesher_stub.deb
+fi
+check "nothing is staged by that" git -C "$clone" diff --cached --quiet
+
 # The release notes and upgrade.md name releases, and the OCI image layout has a version of its own.
 elsewhere() {
 	git grep -nwF "$version" -- . ':!regress' ':!man/news.md' ':!man/upgrade.md' |
