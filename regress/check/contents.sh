@@ -5,6 +5,10 @@ runs_own_program() { # ROOT SERVICE
 	"$1$program" --version
 }
 
+runs_before_removal() { # SCRIPT ARGUMENT
+	sed 's|/usr/share/wesher/before-removal|echo &|' "$1" | sh -s "$2" | grep before-removal
+}
+
 check_contents() { # PACKAGE ROOT LIBEXECDIR SERVICE
 	check "$1: its service runs the packaged program" runs_own_program "$2" "$4"
 	check "$1: the command is in a user's PATH" "$2/usr/bin/wesher" --version
@@ -14,6 +18,7 @@ check_contents() { # PACKAGE ROOT LIBEXECDIR SERVICE
 	for f in wesher wesher-priv wesher-policy wesher-gossip wesher-hosts; do
 		check "$1: $f has its manual" ls "$2/usr/share/man/man8/$f".8*
 	done
+	check "$1: it has the removal script" test -x "$2/usr/share/wesher/before-removal"
 	check "$1: it has completions" test -s "$2/usr/share/bash-completion/completions/wesher"
 	check "$1: no template is unfilled" not grep -rIE --exclude-dir=doc '@[A-Z_]+@' "$2"
 	# wesher gives the directory the same mode when it has to create it.

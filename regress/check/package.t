@@ -1,5 +1,5 @@
 #!/bin/sh
-# Debian's package, from the tree as it was committed; what is installed, and
+# Debian's package and its source package; what is installed, and
 # what lintian says of it. Its life on hosts: regress/vm/systemd.t, which uses
 # the same one.
 . "$(dirname "$0")/lib.sh"
@@ -40,32 +40,15 @@ users_come_first() {
 check "an upgrade creates the users before the restart" users_come_first
 check "no option is set" not grep -v '^#' "$OUT/x/etc/default/wesher"
 
-instances="wesher@*.service wesher-guard*.service wesher-online@*.service"
-# prerm runs with stubs that record their calls. No daemon has locked the pid file.
-mkdir "$OUT/run" "$OUT/stubs"
-touch "$OUT/run/wgoverlay.pid"
-for f in wesher deb-systemd-invoke; do
-	printf '#!/bin/sh\necho %s "$@" >>%s\n' $f "$OUT/calls" >"$OUT/stubs/$f"
-done
-printf '#!/bin/sh\n[ "$1" != show ] || echo "{ path=$PROGRAM ; }"\n' >"$OUT/stubs/systemctl"
-chmod +x "$OUT"/stubs/*
-sed -e "s,/run/wesher,$OUT/run,g" -e "s,/run/systemd/system,$OUT/run," \
-    -e "s,/run/openrc,$OUT/no-openrc," -e "s,^PATH=,&$OUT/stubs:," \
-    dist/debian/wesher.prerm >"$OUT/prerm"
-removal_calls() { # PROGRAM CALL...: when wesher.service runs that program
-	: >"$OUT/calls"
-	PROGRAM=$1 PATH=$OUT/stubs:$PATH sh "$OUT/prerm" remove || return 1
-	shift
-	printf '%s\n' "$@" | diff - "$OUT/calls"
-}
-check "a removal leaves the mesh and stops the units" removal_calls /usr/sbin/wesher \
-    "wesher leave --yes --interface wgoverlay" \
-    "deb-systemd-invoke stop wesher.service $instances"
-check "it spares the unit and the interface of Go wesher" \
-    removal_calls /usr/local/sbin/wesher "deb-systemd-invoke stop $instances"
-printf '[ "$1" != status ] || exit 2\n' >>"$OUT/stubs/wesher"
-exec 8<"$OUT/run/wgoverlay.pid"
-flock 8
-check "also if a user has locked the pid file" removal_calls /usr/local/sbin/wesher \
-    "wesher status --interface wgoverlay" "deb-systemd-invoke stop $instances"
+dpkg-deb -e "$deb" "$OUT/control"
+check "a removal runs the shared script" runs_before_removal "$OUT/control/prerm" remove
+check "an upgrade does not" not runs_before_removal "$OUT/control/prerm" upgrade
+
+check "make dsc" "$MAKE" -s dsc O="$OUT/o"
+dsc=$OUT/o/dsc/wesher_$version-1.dsc
+check "it has the sources of the package" \
+    zcmp "$OUT/o/dsc/wesher_$version.orig.tar.gz" "build/deb/wesher_$version.orig.tar"
+if [ "${LENGTH:-}" = long ]; then
+	check "lintian has no error for it" lintian --fail-on error --allow-root "$dsc"
+fi
 done_testing

@@ -2,7 +2,7 @@
 # The descriptions of a release for others than Debian: what rpmlint, rpmspec
 # and shellcheck say to them, and what they pack. rpm's is built by rpmbuild with
 # the macros of systemd that Debian lacks; of Alpine's and Arch's the shell
-# functions are run, without their tools and libraries.
+# functions are run, without their tools and libraries. check-long also runs makepkg.
 . "$(dirname "$0")/lib.sh"
 . regress/check/contents.sh
 need git
@@ -47,54 +47,21 @@ for f in wesher.install wesher.pre-install wesher.pre-upgrade wesher.pre-deinsta
 	check "shellcheck accepts $f" shellcheck -s sh "$spec/$f"
 done
 
-# The scripts for a removal run with stubs that print their calls. No daemon has locked
-# the pid files.
-mkdir -p "$OUT/run" "$OUT/init.d" "$OUT/stubs"
-touch "$OUT/run/wgoverlay.pid" "$OUT/run/b.pid" "$OUT/init.d/wesher" \
-    "$OUT/init.d/wesher.b"
-for f in wesher rc-service systemctl systemd-sysusers adduser addgroup useradd \
-    groupadd; do
+{ cat "$spec/wesher.install" && echo '"$1"'; } >"$OUT/arch"
+rpmspec -P --define "systemd_requires %{nil}" --define "systemd_preun() %{nil}" \
+    "$spec/wesher.spec" | sed '1,/^%preun/d; /^%postun/,$d' >"$OUT/preun"
+check "Alpine: a removal runs the shared script" \
+    runs_before_removal "$spec/wesher.pre-deinstall" "$version"
+check "Arch: a removal runs it" runs_before_removal "$OUT/arch" pre_remove
+check "rpm: a removal runs it" runs_before_removal "$OUT/preun" 0
+check "rpm: an upgrade does not" not runs_before_removal "$OUT/preun" 1
+
+# The other scripts run with stubs that print their calls.
+mkdir "$OUT/stubs"
+for f in systemctl systemd-sysusers adduser addgroup useradd groupadd; do
 	printf '#!/bin/sh\necho %s "$@"\n' $f >"$OUT/stubs/$f"
 	chmod +x "$OUT/stubs/$f"
 done
-cp "$spec/wesher.pre-deinstall" "$OUT/remove-alpine"
-{ cat "$spec/wesher.install" && echo pre_remove; } >"$OUT/remove-arch"
-rpmspec -P --define "_sbindir /usr/sbin" --define "systemd_requires %{nil}" \
-    --define "systemd_preun() systemctl disable --now %1" "$spec/wesher.spec" |
-    sed '1,/^%preun/d; /^%postun/,$d' >"$OUT/remove-rpm"
-sed -i -e "s,/run/wesher,$OUT/run," -e "s,/etc/init.d,$OUT/init.d," \
-    -e "s,/usr/local/sbin/wesher,$OUT/go-wesher," \
-    -e "s,/usr/s\?bin/wesher,$OUT/stubs/wesher," "$OUT"/remove-*
-removal_calls() { # DISTRIBUTION CALL...
-	PATH=$OUT/stubs:$PATH sh "$OUT/remove-$1" 0 >"$OUT/calls" 2>&1 || return 1
-	shift
-	for call; do
-		echo "$call"
-	done | diff - "$OUT/calls"
-}
-instances="wesher@*.service wesher-guard*.service wesher-online@*.service"
-leave="wesher leave --yes --interface"
-# Under supervise-daemon a leave alone would be a restart.
-check "Alpine: a removal leaves each mesh and stops its service" removal_calls alpine \
-    "$leave b" "rc-service --ifstarted wesher.b stop" "$leave b" \
-    "$leave wgoverlay" "rc-service --ifstarted wesher stop" "$leave wgoverlay"
-check "Arch: a removal leaves each mesh" removal_calls arch "$leave b" "$leave wgoverlay"
-check "rpm: a removal leaves each mesh and stops the units" removal_calls rpm \
-    "$leave b" "$leave wgoverlay" "systemctl stop $instances" \
-    "systemctl disable --now wesher.service"
-install -m 755 /dev/null "$OUT/go-wesher"
-check "Alpine: it spares Go wesher" removal_calls alpine
-check "Arch: it spares Go wesher" removal_calls arch
-check "rpm: it spares Go wesher" removal_calls rpm "systemctl stop $instances"
-check "a daemon that runs beside Go wesher leaves" eval \
-    '(flock 9 && removal_calls arch "$leave b") 9<"$OUT/run/b.pid"'
-printf '[ "$1" != status ] || exit 2\n' >>"$OUT/stubs/wesher"
-for f in alpine arch; do
-	check "$f: a user's lock on the pid file is no daemon" eval \
-	    '(flock 9 && removal_calls $f) 9<"$OUT/run/b.pid"'
-done
-check "rpm: a user's lock on the pid file is no daemon" eval \
-    '(flock 9 && removal_calls rpm "systemctl stop $instances") 9<"$OUT/run/b.pid"'
 
 # On a host that lacks all users.
 printf '#!/bin/sh\nexit 2\n' >"$OUT/stubs/getent"
@@ -110,9 +77,8 @@ for f in pre-install pre-upgrade; do
 	check "Alpine: $f creates the users" creates_users "$spec/wesher.$f"
 	check "and is in the package" grep -q "^install=.*pkgname\.$f" "$spec/APKBUILD"
 done
-{ cat "$spec/wesher.install" && echo post_upgrade; } >"$OUT/upgrade-arch"
 check "Arch: an upgrade creates the users before the restart" test \
-    "$(PATH=$OUT/stubs:$PATH sh "$OUT/upgrade-arch" | cut -d ' ' -f 1,2 | paste -sd ,)" = \
+    "$(PATH=$OUT/stubs:$PATH sh "$OUT/arch" post_upgrade | cut -d ' ' -f 1,2 | paste -sd ,)" = \
     "systemd-sysusers wesher.conf,systemctl daemon-reload,systemctl try-reload-or-restart"
 
 tarball=$OUT/o/wesher-$version.tar.gz
@@ -188,4 +154,14 @@ check "Alpine: it has no units" test -z "$(find "$OUT/APKBUILD.root" -name syste
 # Of the same build.
 check "PKGBUILD packs" run bash PKGBUILD package
 check_contents Arch "$OUT/PKGBUILD.root" usr/lib/wesher usr/lib/systemd/system/wesher.service
+
+if [ "${LENGTH:-}" = long ]; then
+	chmod go+x "$OUT" "$OUT/o"
+	cp "$tarball" "$spec"
+	check "makepkg builds it, and the unit tests pass with cmocka 2" regress/lib/makepkg "$spec"
+	mkdir "$OUT/makepkg.root"
+	tar -xpf "$spec/wesher-$version"-*.pkg.tar -C "$OUT/makepkg.root"
+	check_contents makepkg "$OUT/makepkg.root" usr/lib/wesher \
+	    usr/lib/systemd/system/wesher.service
+fi
 done_testing
