@@ -99,9 +99,11 @@ check "also without systemd" removal /usr ""
 
 purge() {
 	mkdir -p "$root/etc/wesher"
-	sed "s, /, $root/,g" dist/debian/wesher.postrm | sh -s purge
+	sed -e "s, /, $root/,g" -e "s,#DEBHELPER#,rm $root/wesher.service," \
+	    dist/debian/wesher.postrm | sh -s purge
 }
-check "a purge keeps the files of the other installation" eval 'purge && ls "$root/etc/wesher"'
+check "a purge keeps the files and the unit of the other installation" \
+    eval 'purge && ls "$root/etc/wesher" "$root/wesher.service"'
 new_host /usr
 check "and otherwise deletes them" eval 'purge && test ! -e "$root/etc/wesher"'
 done_testing
