@@ -1,5 +1,4 @@
 /* The command's children that keep its privileges: other programs, and detached work. */
-#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include <errno.h>
@@ -140,17 +139,19 @@ process_run(const char *const argv[], char **output)
 	return run_with_errors_to(argv, output, STDOUT_FILENO);
 }
 
-/* A second pipe could fill while the first is read. */
+/*
+ * The errors are read last, so their pipe drops what does not fit instead of blocking.
+ * A memfd would hold them all, but SELinux lets a confined iptables use only pipes.
+ */
 int
 process_run_apart(const char *const argv[], char **output, char **errors)
 {
-	const int file = memfd_create("errors", MFD_CLOEXEC);
-	int status;
+	int fd[2], status;
 
-	if (file == -1)
-		fatal("memfd_create");
-	status = run_with_errors_to(argv, output, file);
-	(void)lseek(file, 0, SEEK_SET);
-	*errors = read_text(file);
+	if (pipe2(fd, O_CLOEXEC | O_NONBLOCK) == -1)
+		fatal("pipe");
+	status = run_with_errors_to(argv, output, fd[1]);
+	close(fd[1]);
+	*errors = read_text(fd[0]);
 	return status;
 }
