@@ -14,6 +14,7 @@
 
 #include <linux/errqueue.h>
 
+#include "wesher/command/base/lookup.h"
 #include "wesher/command/doctor/doctor_int.h"
 #include "wesher/command/kernel/kernel.h"
 #include "wesher/shared/lib/host_port.h"
@@ -25,10 +26,10 @@
 static void
 look_up(const void *name, int parent)
 {
-	const struct ipaddr addr = host_lookup(name);
+	struct ipaddr addr;
 	char text[IPADDR_STRLEN];
 
-	if (addr.len != 0)
+	if (lookup_name(name, AF_UNSPEC, &addr) == 0)
 		task_send(
 		    parent, json_pack("{ss}", "addr", ipaddr_str(&addr, text)));
 }

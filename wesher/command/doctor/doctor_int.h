@@ -82,8 +82,6 @@ int host_connect_gossip(const struct checkup *k, const struct probe *p);
 /* These return a note, or NULL. */
 json_t *host_test_connectivity_check(const struct checkup *k);
 json_t *host_test_rp_filter(const struct checkup *k);
-/* Returns the address that a program would try first; its length is 0 if there is none. */
-struct ipaddr host_lookup(const char *name);
 /* Returns a finding if the member's name should give a different address, or NULL. */
 json_t *host_judge_name(
     const json_t *status, const json_t *host, const struct ipaddr *got);

@@ -6,11 +6,11 @@
 #include <net/if_arp.h>
 
 #include <errno.h>
-#include <netdb.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/pathnames.h"
+#include "wesher/command/base/lookup.h"
 #include "wesher/command/base/wait.h"
 #include "wesher/command/doctor/doctor_int.h"
 #include "wesher/command/kernel/kernel.h"
@@ -430,21 +430,6 @@ host_test_rp_filter(const struct checkup *k)
 	    uplink.interface);
 }
 
-struct ipaddr
-host_lookup(const char *name)
-{
-	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	struct addrinfo *list;
-	struct ipport first = {0};
-
-	if (getaddrinfo(name, NULL, &hints, &list) == 0) {
-		(void)ipport_from_sockaddr(
-		    list->ai_addr, list->ai_addrlen, &first);
-		freeaddrinfo(list);
-	}
-	return first.ip;
-}
-
 /* A host that is in two meshes has one name for both. */
 static bool
 is_in_other_mesh(const json_t *status, const struct ipaddr *addr)
@@ -504,7 +489,7 @@ test_names_once(const json_t *status, int parent)
 			found, host_judge_name(status, member, &got)) == -1)
 			continue;
 		task_send(parent, json_incref(found));
-		got = host_lookup(reply_raw(member, "name"));
+		(void)lookup_name(reply_raw(member, "name"), AF_UNSPEC, &got);
 		json_array_remove(found, n);
 		json_array_append_new(
 		    found, host_judge_name(status, member, &got));

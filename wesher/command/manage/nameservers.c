@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
+#include "wesher/command/base/lookup.h"
 #include "wesher/command/chains/chains.h"
 #include "wesher/command/client/client.h"
 #include "wesher/command/launch/launch.h"
@@ -224,22 +225,15 @@ nameservers_await(struct change *ch)
 static enum resolver_fault
 look_up(const char *prefix)
 {
-	const struct addrinfo hints = {.ai_family = AF_INET};
+	const char *name = pool_printf(
+	    "%s%08x.example.com.", prefix, (unsigned)randombytes_random());
 	const struct ipaddr sign = dns_service_addr(4);
-	struct addrinfo *list;
-	struct ipport got = {0};
-	const int error = getaddrinfo(pool_printf("%s%08x.example.com.", prefix,
-					  (unsigned)randombytes_random()),
-	    NULL, &hints, &list);
+	struct ipaddr got;
+	const int error = lookup_name(name, AF_INET, &got);
 
 	if (error == EAI_AGAIN || error == EAI_FAIL || error == EAI_SYSTEM)
 		return RESOLVER_FAILS;
-	if (error != 0)
-		return RESOLVER_BYPASSES;
-	(void)ipport_from_sockaddr(list->ai_addr, list->ai_addrlen, &got);
-	freeaddrinfo(list);
-	return ipaddr_eq(&got.ip, &sign) ? RESOLVER_NO_FAULT
-					 : RESOLVER_BYPASSES;
+	return ipaddr_eq(&got, &sign) ? RESOLVER_NO_FAULT : RESOLVER_BYPASSES;
 }
 
 enum resolver_fault
