@@ -11,6 +11,7 @@
 #include "wesher/gossip/net/pktinfo.c"
 #include "wesher/gossip/net/udp.c"
 #include "wesher/gossip/proto/cipher.c"
+#include "wesher/gossip/proto/gcm_libcrypto.c"
 
 #define AES_KEY_BYTES	32
 #define GCM_NONCE_BYTES 12

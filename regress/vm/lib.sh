@@ -15,6 +15,7 @@
 #	journal NAME [OPTION...]  what wesher has logged there
 
 CG=/sys/fs/cgroup
+HOST_PATH=/usr/sbin:/usr/bin
 
 begin_systemd() {
 	[ -d /deb ] || skip_all "there is no Debian root: see systemd.t"
@@ -98,7 +99,7 @@ on() { # NAME COMMAND...
 	[ -e "/proc/$on_pid/ns/net" ] || misuse "there is no host '$1'"
 	shift
 	no_empty_argument "$@"
-	must_exist nsenter -t "$on_pid" -a -r -w env -i PATH=/usr/sbin:/usr/bin HOME=/root \
+	must_exist nsenter -t "$on_pid" -a -r -w env -i PATH="$HOST_PATH" HOME=/root \
 	    LC_ALL=C DEBIAN_FRONTEND=noninteractive "$@" </dev/null
 }
 

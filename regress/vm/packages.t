@@ -1,7 +1,7 @@
 #!/bin/sh
-# packages.t [SUITE:PACKAGE:KERNEL...]: the packages that `make deb` builds here, on other
-# architectures and on Debian 13. Each argument is one VM that runs package-joins-a-mesh, with
-# that release of Debian, and with those architectures for its programs and its kernel.
+# packages.t [SUITE:PROGRAMS:KERNEL[:static]...]: what `make deb` and `make static` build here, on
+# other architectures and on Debian 13. Each argument is one VM that runs package-joins-a-mesh,
+# with that release of Debian, and with those architectures for its programs and its kernel.
 # $WESHER_TEST_DEBS names a directory with packages ARCH.deb to take instead.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -13,6 +13,8 @@ if [ $# -eq 0 ]; then
 	own=$(. /etc/os-release && echo "$VERSION_CODENAME")
 	set -- "$own:arm64:arm64" "$own:armhf:armhf" "$own:armhf:arm64"
 	[ "$own" != bookworm ] || set -- "$@" trixie:amd64:amd64 trixie:arm64:arm64 trixie:armhf:armhf
+	set -- "$@" trixie:amd64:amd64:static trixie:arm64:arm64:static trixie:armhf:armhf:static \
+	    trixie:armhf:arm64:static
 fi
 
 tmp=$(mktemp -d) || exit
@@ -33,14 +35,19 @@ make_package() {
 make_image() {
 	sh regress/vm/fetch "$kernel" "$suite" "$kernel_arch" &&
 	    sh regress/vm/root "$root" busybox "$suite" "$arch" || return
-	[ -e "$debs/$arch.deb" ] || make_package || return
 	rm -rf "$tmp/x"
 	mkdir -p "$tmp/x/w" "$tmp/x/deb"
 	ln -s deb/bin deb/etc deb/lib deb/lib64 deb/sbin deb/usr deb/var "$tmp/x"
 	cp -R --parents regress/vm regress/e2e/*.sh "$tmp/x/w"
 	cp -R "$kernel/modules" "$tmp/x"
 	cp regress/vm/packages-init "$tmp/x/init"
-	cp "$debs/$arch.deb" "$tmp/x/deb/wesher.deb"
+	if [ -n "$static" ]; then
+		archive=$(${MAKE:-make} -s O=build static ARCH="$arch") || return
+		tar -xf "$archive" -C "$tmp/x/deb" --one-top-level=archive --strip-components=1
+	else
+		[ -e "$debs/$arch.deb" ] || make_package || return
+		cp "$debs/$arch.deb" "$tmp/x/deb/wesher.deb"
+	fi
 	(cd "$tmp/x" && find . | cpio -o -H newc -R 0:0 --quiet) |
 	    cat "$root/root.cpio" - >"$tmp/initramfs"
 }
@@ -48,7 +55,7 @@ make_image() {
 # The ARM processors are those of the Raspberry Pi 4 and 2.
 boot() {
 	case $kernel_arch in
-	amd64) machine="x86_64 -cpu Westmere,+rdrand" console=ttyS0 ;;
+	amd64) machine="x86_64 -cpu Westmere,+rdrand${static:+,-aes,-pclmulqdq}" console=ttyS0 ;;
 	arm64) machine="aarch64 -M virt -cpu cortex-a72" console=ttyAMA0 ;;
 	armhf) machine="arm -M virt,highmem=off -cpu cortex-a7" console=ttyAMA0 ;;
 	esac
@@ -65,7 +72,9 @@ boot() {
 
 sh regress/lib/deps -g vm gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf qemu-system-arm >&2
 for vm; do
-	suite=${vm%%:*} kernel_arch=${vm##*:} arch=$(echo "$vm" | cut -d : -f 2)
+	IFS=: read -r suite arch kernel_arch static <<-EOF
+	$vm
+	EOF
 	kernel=build/vm/kernel-$suite-$kernel_arch root=build/vm/root-$suite-$arch
 	start=$(date +%s)
 	make_image >"$tmp/console" 2>&1 && boot

@@ -2,7 +2,7 @@
 # The Debian package on three hosts with systemd, in one VM: see systemd.
 # Two packages go in: the one of `make deb` (or $WESHER_TEST_DEB), and the same
 # with a greater version. One that regress/check/package.t has just made of the
-# same commit is taken as it is. The stories also get the package of the last release
+# same sources is taken as it is. The stories also get the package of the last release
 # (or $RELEASED_DEB). The hosts run this machine's release of Debian, or $SUITE.
 set -u
 cd "$(dirname "$0")/../.." || exit 1

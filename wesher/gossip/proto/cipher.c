@@ -8,30 +8,20 @@
  * how an authentic text is unpadded.
  *
  * Keys stay in sodium_malloc memory (guarded, locked, not dumped, read-only).
- * Where libsodium has no AES for the CPU, libcrypto is opened with dlopen
- * before the sandbox. If it were linked, its relocations would cost every node
- * private memory. Its cipher context holds the expanded key; it lives for one
- * block, and libcrypto wipes it. Both back-ends must pass a known-answer test.
+ * Where libsodium has no AES for the CPU, a second library takes over: see
+ * gcm.h. Both back-ends must pass a known-answer test.
  */
-#include <dlfcn.h>
-
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
 
+#include "wesher/gossip/proto/gcm.h"
 #include "wesher/gossip/proto/proto_int.h"
 
 #define NONCE_LEN CIPHER_NONCE_LEN
-#define TAG_LEN	  16
 
-/* Constants of libcrypto. */
-#define EVP_GET_TAG	    0x10
-#define EVP_SET_TAG	    0x11
-#define INIT_NO_LOAD_CONFIG 0x80
-
-/* The expanded key for libsodium, the key itself for libcrypto. */
+/* The expanded key for libsodium, the key itself for the fallback. */
 union cipher_key {
 	crypto_aead_aes256gcm_state sodium;
 	uint8_t raw[CLUSTER_KEY_LEN];
@@ -47,127 +37,14 @@ struct cipher {
 	uint64_t count;
 };
 
-/* A block to encrypt or decrypt, without the version byte. */
-struct gcm {
-	const uint8_t *in;
-	size_t len; /* without the tag */
-	const uint8_t *ad;
-	size_t adlen;
-	const uint8_t *nonce;
-	uint8_t *out;
-};
-
-static struct {
-	int (*init)(uint64_t, const void *);
-	void *(*ctx_new)(void);
-	void (*ctx_free)(void *);
-	int (*ctx_ctrl)(void *, int, int, void *);
-	const void *(*cipher)(void);
-	int (*begin)(void *, const void *, void *, const uint8_t *,
-	    const uint8_t *, int);
-	int (*update)(void *, uint8_t *, int *, const uint8_t *, int);
-	int (*final)(void *, uint8_t *, int *);
-} evp;
-
 static enum cipher_backend backend;
-
-/* ISO C has no cast from the pointer of dlsym to a function. */
-static int
-libcrypto_symbol(void *lib, const char *name, void *fn)
-{
-	void *p = dlsym(lib, name);
-
-	memcpy(fn, &p, sizeof(p));
-	return p == NULL ? -1 : 0;
-}
-
-static int
-libcrypto_bind(void *lib)
-{
-	if (libcrypto_symbol(lib, "OPENSSL_init_crypto", &evp.init) == -1 ||
-	    libcrypto_symbol(lib, "EVP_CIPHER_CTX_new", &evp.ctx_new) == -1 ||
-	    libcrypto_symbol(lib, "EVP_CIPHER_CTX_free", &evp.ctx_free) == -1 ||
-	    libcrypto_symbol(lib, "EVP_CIPHER_CTX_ctrl", &evp.ctx_ctrl) == -1 ||
-	    libcrypto_symbol(lib, "EVP_aes_256_gcm", &evp.cipher) == -1 ||
-	    libcrypto_symbol(lib, "EVP_CipherInit_ex", &evp.begin) == -1 ||
-	    libcrypto_symbol(lib, "EVP_CipherUpdate", &evp.update) == -1 ||
-	    libcrypto_symbol(lib, "EVP_CipherFinal_ex", &evp.final) == -1)
-		return -1;
-	/* openssl.cnf could name engines and providers to load. */
-	return evp.init(INIT_NO_LOAD_CONFIG, NULL) == 1 ? 0 : -1;
-}
-
-static bool
-libcrypto_try(const char *name)
-{
-	void *lib = dlopen(name, RTLD_NOW | RTLD_LOCAL);
-
-	if (lib == NULL || libcrypto_bind(lib) == 0)
-		return lib != NULL;
-	dlclose(lib);
-	return false;
-}
-
-/* LibreSSL's number changes with most releases: the last name finds it. */
-static int
-libcrypto_open(void)
-{
-	static const char *const names[] = {"libcrypto.so.3", "libcrypto.so.4",
-	    "libcrypto.so.1.1", "libcrypto.so"};
-	static bool open;
-	size_t i;
-
-	for (i = 0; !open && i < sizeof(names) / sizeof(names[0]); i++)
-		open = libcrypto_try(names[i]);
-	return open ? 0 : -1;
-}
-
-static int
-libcrypto_run(void *ctx, const uint8_t *key, const struct gcm *g, int encrypts)
-{
-	uint8_t none[TAG_LEN], tag[TAG_LEN];
-	int n;
-
-	if (evp.begin(ctx, evp.cipher(), NULL, key, g->nonce, encrypts) != 1)
-		return -1;
-	if (g->adlen != 0 &&
-	    evp.update(ctx, NULL, &n, g->ad, (int)g->adlen) != 1)
-		return -1;
-	if (g->len != 0 && evp.update(ctx, g->out, &n, g->in, (int)g->len) != 1)
-		return -1;
-	if (!encrypts) {
-		memcpy(tag, g->in + g->len, TAG_LEN);
-		if (evp.ctx_ctrl(ctx, EVP_SET_TAG, TAG_LEN, tag) != 1)
-			return -1;
-	}
-	if (evp.final(ctx, none, &n) != 1)
-		return -1;
-	if (encrypts &&
-	    evp.ctx_ctrl(ctx, EVP_GET_TAG, TAG_LEN, g->out + g->len) != 1)
-		return -1;
-	return 0;
-}
-
-static int
-libcrypto_gcm(const uint8_t *key, const struct gcm *g, int encrypts)
-{
-	void *ctx;
-	int r;
-
-	if (g->len > INT_MAX || g->adlen > INT_MAX ||
-	    (ctx = evp.ctx_new()) == NULL)
-		return -1;
-	r = libcrypto_run(ctx, key, g, encrypts);
-	evp.ctx_free(ctx);
-	return r;
-}
 
 static int
 gcm_encrypt(
     enum cipher_backend with, const union cipher_key *k, const struct gcm *g)
 {
-	if (with == CIPHER_LIBCRYPTO)
-		return libcrypto_gcm(k->raw, g, 1);
+	if (with == CIPHER_FALLBACK)
+		return gcm_fallback_encrypt(k->raw, g);
 	return crypto_aead_aes256gcm_encrypt_afternm(g->out, NULL, g->in,
 	    g->len, g->ad, g->adlen, NULL, g->nonce, &k->sodium);
 }
@@ -176,10 +53,10 @@ static int
 gcm_decrypt(
     enum cipher_backend with, const union cipher_key *k, const struct gcm *g)
 {
-	if (with == CIPHER_LIBCRYPTO)
-		return libcrypto_gcm(k->raw, g, 0);
+	if (with == CIPHER_FALLBACK)
+		return gcm_fallback_decrypt(k->raw, g);
 	return crypto_aead_aes256gcm_decrypt_afternm(g->out, NULL, NULL, g->in,
-	    g->len + TAG_LEN, g->ad, g->adlen, g->nonce, &k->sodium);
+	    g->len + GCM_TAG_LEN, g->ad, g->adlen, g->nonce, &k->sodium);
 }
 
 /*
@@ -190,13 +67,13 @@ static int
 self_test(void)
 {
 	static const uint8_t zero[CLUSTER_KEY_LEN],
-	    want[TAG_LEN + TAG_LEN] = {0xce, 0xa7, 0x40, 0x3d, 0x4d, 0x60, 0x6b,
-		0x6e, 0x07, 0x4e, 0xc5, 0xd3, 0xba, 0xf3, 0x9d, 0x18, 0xd0,
-		0xd1, 0xc8, 0xa7, 0x99, 0x99, 0x6b, 0xf0, 0x26, 0x5b, 0x98,
-		0xb5, 0xd4, 0x8a, 0xb9, 0x19};
-	uint8_t encrypted[sizeof(want)], back[TAG_LEN];
-	struct gcm in = {zero, TAG_LEN, NULL, 0, zero, encrypted};
-	struct gcm out = {want, TAG_LEN, NULL, 0, zero, back};
+	    want[GCM_TAG_LEN + GCM_TAG_LEN] = {0xce, 0xa7, 0x40, 0x3d, 0x4d,
+		0x60, 0x6b, 0x6e, 0x07, 0x4e, 0xc5, 0xd3, 0xba, 0xf3, 0x9d,
+		0x18, 0xd0, 0xd1, 0xc8, 0xa7, 0x99, 0x99, 0x6b, 0xf0, 0x26,
+		0x5b, 0x98, 0xb5, 0xd4, 0x8a, 0xb9, 0x19};
+	uint8_t encrypted[sizeof(want)], back[GCM_TAG_LEN];
+	struct gcm in = {zero, GCM_TAG_LEN, NULL, 0, zero, encrypted};
+	struct gcm out = {want, GCM_TAG_LEN, NULL, 0, zero, back};
 	union cipher_key k = {.raw = {0}};
 
 	if (backend == CIPHER_SODIUM)
@@ -211,19 +88,16 @@ self_test(void)
 }
 
 int
-cipher_init(bool force_libcrypto, const char **why)
+cipher_init(bool force_fallback, const char **why)
 {
 	*why = "libsodium does not start: it finds no source of randomness";
 	if (sodium_init() == -1)
 		return -1;
 	backend = CIPHER_SODIUM;
-	if (force_libcrypto || !crypto_aead_aes256gcm_is_available()) {
-		*why = "no AES in this CPU (or in this libsodium), and no "
-		       "libcrypto.so instead: install OpenSSL's library "
-		       "(libssl3)";
-		if (libcrypto_open() == -1)
+	if (force_fallback || !crypto_aead_aes256gcm_is_available()) {
+		if (gcm_fallback_init(why) == -1)
 			return -1;
-		backend = CIPHER_LIBCRYPTO;
+		backend = CIPHER_FALLBACK;
 	}
 	*why = "AES-256-GCM gives a wrong answer: the crypto library is broken";
 	if (self_test() == -1)
@@ -339,7 +213,7 @@ cipher_decrypt(struct cipher *s, const void *block, size_t len, const void *ad,
 			s->decrypted_by = s->id[i];
 			return (ssize_t)g.len;
 		}
-	/* libcrypto writes before it verifies. */
+	/* The fallback writes before it verifies. */
 	if (g.len != 0)
 		sodium_memzero(out, g.len);
 	return -1;

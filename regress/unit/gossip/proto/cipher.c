@@ -16,7 +16,7 @@
 
 #define STREAM_HEAD 5 /* [10][length] before a stream's block */
 
-static const enum cipher_backend both[] = {CIPHER_SODIUM, CIPHER_LIBCRYPTO};
+static const enum cipher_backend both[] = {CIPHER_SODIUM, CIPHER_FALLBACK};
 
 /* On machines without AES instructions there is only one library: skip. */
 static void
@@ -27,7 +27,7 @@ use(enum cipher_backend b)
 	if (b == CIPHER_SODIUM && sodium_init() != -1 &&
 	    !crypto_aead_aes256gcm_is_available())
 		skip();
-	if (cipher_init(b == CIPHER_LIBCRYPTO, &why) == -1)
+	if (cipher_init(b == CIPHER_FALLBACK, &why) == -1)
 		fail_msg("seal_init: %s", why);
 	assert_null(why);
 	assert_int_equal(cipher_backend(), b);
@@ -151,10 +151,10 @@ vectors_sodium(void **state)
 }
 
 static void
-vectors_libcrypto(void **state)
+vectors_fallback(void **state)
 {
 	(void)state;
-	check_vectors(CIPHER_LIBCRYPTO);
+	check_vectors(CIPHER_FALLBACK);
 }
 
 /* One library opens what the other sealed, for every length that matters. */
@@ -281,10 +281,10 @@ keys_sodium(void **state)
 }
 
 static void
-keys_libcrypto(void **state)
+keys_fallback(void **state)
 {
 	(void)state;
-	check_keys(CIPHER_LIBCRYPTO);
+	check_keys(CIPHER_FALLBACK);
 }
 
 /* Every cut, every changed bit, every other version. */
@@ -332,13 +332,13 @@ tampered_sodium(void **state)
 }
 
 static void
-tampered_libcrypto(void **state)
+tampered_fallback(void **state)
 {
 	(void)state;
-	check_tampered(CIPHER_LIBCRYPTO);
+	check_tampered(CIPHER_FALLBACK);
 }
 
-/* libcrypto leaves no plain text of a block that does not open. */
+/* The fallback leaves no plain text of a block that does not open. */
 static void
 nothing_left(void **state)
 {
@@ -346,7 +346,7 @@ nothing_left(void **state)
 	struct cipher *s;
 
 	(void)state;
-	use(CIPHER_LIBCRYPTO);
+	use(CIPHER_FALLBACK);
 	s = cipher_of(3, 1);
 	memset(plain, 'p', sizeof(plain));
 	assert_int_equal(cipher_encrypt(s, plain, sizeof(plain), NULL, 0, block,
@@ -371,7 +371,7 @@ room_and_count(void **state)
 	size_t cap;
 
 	(void)state;
-	use(CIPHER_LIBCRYPTO);
+	use(CIPHER_FALLBACK);
 	s = cipher_of(5, 1);
 	for (cap = 0; cap < sizeof(a); cap++)
 		assert_int_equal(
@@ -398,13 +398,13 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(vectors_sodium),
-	    cmocka_unit_test(vectors_libcrypto),
+	    cmocka_unit_test(vectors_fallback),
 	    cmocka_unit_test(across),
 	    cmocka_unit_test(keys_sodium),
 	    cmocka_unit_test(changes_keys),
-	    cmocka_unit_test(keys_libcrypto),
+	    cmocka_unit_test(keys_fallback),
 	    cmocka_unit_test(tampered_sodium),
-	    cmocka_unit_test(tampered_libcrypto),
+	    cmocka_unit_test(tampered_fallback),
 	    cmocka_unit_test(nothing_left),
 	    cmocka_unit_test(room_and_count),
 	};
