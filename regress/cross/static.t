@@ -46,6 +46,7 @@ archive=$(realpath -m "$O/wesher-$VERSION-linux-$own.tar.gz")
 check "an unknown architecture is refused" not "$MAKE" -s static ARCH=vax
 check_build "$own"
 check "it installs and joins a mesh with busybox alone" regress/cross/busybox-root "$archive"
+check "it starts at boot from a separate /usr/local" regress/cross/separate-mount "$archive"
 
 scenarios="priv/child-processes doctor/what-programs-get"
 if [ "${LENGTH:-}" = long ]; then

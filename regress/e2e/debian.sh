@@ -25,6 +25,11 @@ unpack_root() (
 ) 9>"$DEBIAN.lock"
 
 begin_debian() {
+	begin_without_package
+	must "the package" quietly "$TOP/regress/lib/package" "$DIR/share/wesher.deb"
+}
+
+begin_without_package() {
 	begin
 	WESHER=wesher
 	CGROUP=$(findmnt -fno TARGET -t cgroup2) || skip_all "cgroup2 is not mounted"
@@ -33,7 +38,6 @@ begin_debian() {
 	trap finish_debian EXIT
 	mkdir "$DIR/share"
 	must "a Debian root" quietly unpack_root
-	must "the package" quietly "$TOP/regress/lib/package" "$DIR/share/wesher.deb"
 }
 
 finish_debian() {
@@ -74,7 +78,8 @@ debian_add() { # NAME BRIDGE ADDR
 	DEBIAN_HOSTS="$DEBIAN_HOSTS $1"
 	power_on "$1"
 	must "$1 boots" wait_until 90 has_booted "$1"
-	must "$1 installs wesher" quietly as_root "$1" dpkg -i /w/wesher.deb
+	[ ! -e "$DIR/share/wesher.deb" ] ||
+	    must "$1 installs wesher" quietly as_root "$1" dpkg -i /w/wesher.deb
 }
 
 # The packages that the root lacks are kept for the next run.
