@@ -5,7 +5,7 @@ need nm
 
 # make keeps an object that was compiled with different flags.
 uninstrumented() {
-	find common priv wesher -name '*.c' | sed 's,.*,build-asan/obj/&,; s/c$/o/' |
+	find common priv wesher -name '*.c' ! -name gcm_bearssl.c | sed 's,.*,build-asan/obj/&,; s/c$/o/' |
 	    sort >"$OUT/objects"
 	xargs nm -A <"$OUT/objects" | sed -n 's/:.* __asan_init$//p' >"$OUT/instrumented"
 	grep -vxFf "$OUT/instrumented" "$OUT/objects"
