@@ -6,7 +6,7 @@
 export O
 need go
 need gnuplot
-. regress/e2e/needs
+. regress/e2e/lib/needs
 [ "$(id -u)" = 0 ] || missing "network namespaces need root"
 has_kernel_wireguard || need_userspace
 

@@ -3,7 +3,7 @@
 # error, and scenarios show whether the sandboxes allow the system calls that musl makes.
 # The long run adds ARM, and regress/vm/packages.t boots its kernels.
 . "$(dirname "$0")/../check/lib.sh"
-. regress/e2e/needs
+. regress/e2e/lib/needs
 need busybox
 need_userspace
 VERSION=$(sed -n 's/^VERSION = //p' Makefile)

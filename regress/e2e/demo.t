@@ -23,9 +23,9 @@ stub stubs/id 'echo "$STUB_UID"'
 stub stubs/sudo 'shift; exec "$@"'
 stub stubs/unshare '[ "$2" = true ] || [ "$STUB_KERNEL" = wireguard ]'
 stub stubs/wireguard-go true
-stub tree/regress/e2e/demo 'echo "ran ${WESHER_TEST_USERSPACE:+over wireguard-go }here"'
+stub tree/regress/e2e/tools/demo 'echo "ran ${WESHER_TEST_USERSPACE:+over wireguard-go }here"'
 stub tree/regress/vm/run 'echo "ran in the VM"'
-cp --parents Makefile regress/demo regress/lib/deps regress/e2e/needs "$OUT/tree"
+cp --parents Makefile regress/demo regress/lib/deps regress/e2e/lib/needs "$OUT/tree"
 
 installs() { # UID KERNEL WHERE PACKAGES
 	: >"$OUT/apt"

@@ -6,7 +6,7 @@ if [ "${LENGTH:-}" != long ]; then
 	echo "1..0 # SKIP only in make check-long"
 	exit 0
 fi
-. regress/e2e/needs
+. regress/e2e/lib/needs
 if ! has_kernel_wireguard; then
 	need_userspace
 	export WESHER_TEST_USERSPACE=1

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Set-ups from public how-tos, on hosts with systemd and the Debian package.
 cd "$(dirname "$0")/../.." || exit 1
-. regress/e2e/needs
+. regress/e2e/lib/needs
 if ! has_kernel_wireguard; then
 	need_userspace
 	export WESHER_TEST_USERSPACE=1

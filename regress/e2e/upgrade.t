@@ -3,8 +3,8 @@
 # of all releases in release.sh. The scenarios mostly wait, so they run side by
 # side.
 cd "$(dirname "$0")/../.." || exit 1
-. regress/e2e/needs
-. regress/e2e/release.sh
+. regress/e2e/lib/needs
+. regress/e2e/lib/release.sh
 if ! has_kernel_wireguard; then
 	need_userspace
 	export WESHER_TEST_USERSPACE=1

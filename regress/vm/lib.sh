@@ -1,5 +1,5 @@
 # Hosts with systemd as their first process, for scenarios of the VM; sourced
-# behind regress/e2e/lib.sh, most of whose words hold for these hosts, too.
+# behind regress/e2e/lib/lib.sh, most of whose words hold for these hosts, too.
 #
 #	begin_systemd       the network, the bridge br0
 #	boot NAME ADDR/LEN [BRIDGE]  start a host

@@ -38,7 +38,7 @@ make_image() {
 	rm -rf "$tmp/x"
 	mkdir -p "$tmp/x/w" "$tmp/x/deb"
 	ln -s deb/bin deb/etc deb/lib deb/lib64 deb/sbin deb/usr deb/var "$tmp/x"
-	cp -R --parents regress/vm regress/e2e/*.sh "$tmp/x/w"
+	cp -R --parents regress/vm regress/e2e/lib "$tmp/x/w"
 	cp -R "$kernel/modules" "$tmp/x"
 	cp regress/vm/packages-init "$tmp/x/init"
 	if [ -n "$static" ]; then

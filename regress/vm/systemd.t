@@ -56,7 +56,7 @@ release_deb() { # COMMIT DIRECTORY
 		DEB_BUILD_OPTIONS=noopt make -s -C "$2" O=build deb
 }
 TOP=$PWD
-. regress/e2e/release.sh
+. regress/e2e/lib/release.sh
 if [ -n "${RELEASED_DEB:-}" ]; then
 	cp "$RELEASED_DEB" "$tmp/x/w/deb/released.deb" || failed "no such package"
 elif [ "${LENGTH:-}" = long ] && release_git cat-file -e "$LAST_RELEASE" 2>/dev/null; then

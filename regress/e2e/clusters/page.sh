@@ -2,12 +2,12 @@
 #
 #	nodes_begin NAME...            the page's mesh; the first name is node1
 #	page_rules START...            apply these blocks of the page as the access rules
-. "$E2E/settings.sh"
-. "$E2E/clusters.sh"
-. "$E2E/access.sh"
+. "$E2E/lib/settings.sh"
+. "$E2E/lib/clusters.sh"
+. "$E2E/lib/access.sh"
 PAGE=$TOP/man/clusters.md
-. "$E2E/blocks.sh"
-. "$E2E/recipes.sh"
+. "$E2E/lib/blocks.sh"
+. "$E2E/lib/recipes.sh"
 NODES='' RULES_VERSION=0
 
 nodes_begin() { # NAME...

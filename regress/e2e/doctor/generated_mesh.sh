@@ -11,9 +11,9 @@
 #	before, after  lines of "FROM TARGET RESULT", from before and after the doctors
 #	doctor.HOST.TARGET, status.HOST.TARGET   the plain doctor's TARGET is `plain'
 #	seconds        the time taken; it is written last
-. "$(dirname "$0")/../lib.sh"
-. "$E2E/networks.sh"
-. "$E2E/neighbours.sh"
+. "$(dirname "$0")/../lib/lib.sh"
+. "$E2E/lib/networks.sh"
+. "$E2E/lib/neighbours.sh"
 RESULTS=$2
 MEMBERS="laptop server home"
 LAN=192.168.75.0/24

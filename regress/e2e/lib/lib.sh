@@ -22,8 +22,7 @@
 #	is DESC GOT WANTED         one test
 #	done_testing               the plan, and logs when something failed
 
-: "${E2E:=$(cd "$(dirname "$0")" && pwd)}" # set by who is elsewhere
-[ -e "$E2E/lib.sh" ] || E2E=${E2E%/*} # the scenario is in a subject's folder
+: "${E2E:=$(cd "$(dirname "$0")/.." && pwd)}" # A script in a different folder sets this.
 TOP=$(cd "$E2E/../.." && pwd)
 : "${O:=build}"
 case $O in /*) ;; *) O=$TOP/$O ;; esac
@@ -355,7 +354,7 @@ ns_start() { # NAME: new namespaces for its files
 	d=$DIR/$1
 	rm -f "$d/pid"
 	unshare -m -u -n -p --fork --kill-child \
-	    sh "$E2E/holder" "$d" "$1" </dev/null >"$d/holder" 2>&1 &
+	    sh "$E2E/tools/holder" "$d" "$1" </dev/null >"$d/holder" 2>&1 &
 	NEW_HOST=$! # An interrupt may come before the host has told its pid.
 	if ! wait_until 20 test -s "$d/pid"; then
 		echo "Bail out! cannot make host $1: $(cat "$d/holder")"

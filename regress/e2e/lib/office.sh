@@ -12,10 +12,10 @@
 #	blocks HOST [N]              the ad blocker with that host number (3) answers
 #	bypasses HOST                the provider answers instead
 LATENCY=0
-. "$E2E/routers.sh"
-. "$E2E/networks.sh"
-. "$E2E/dns.sh"
-. "$E2E/settings.sh"
+. "$E2E/lib/routers.sh"
+. "$E2E/lib/networks.sh"
+. "$E2E/lib/dns.sh"
+. "$E2E/lib/settings.sh"
 
 NS=192.168.76.53 WIKI=192.168.76.80 ISP=192.0.2.53 PUBLIC=192.0.2.80
 DOMAINS=mesh.example.com,corp.example=$NS

@@ -9,9 +9,9 @@
 #	masquerading_start, masquerading_works  subnet router, exit node and gateway
 #	two_sites_start, two_sites_work  then a subnet router with --no-snat
 #	roles_reload COMMAND           then test that a reload leaves wesher's table alone
-. "$E2E/access.sh"
-. "$E2E/blocks.sh"
-. "$E2E/neighbours.sh"
+. "$E2E/lib/access.sh"
+. "$E2E/lib/blocks.sh"
+. "$E2E/lib/neighbours.sh"
 NAS=192.168.75.10 PC=192.168.76.10 WEB=192.0.2.80
 
 roles_begin() { # ROUTER

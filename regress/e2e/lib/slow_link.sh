@@ -1,8 +1,8 @@
 # For scenarios with a bad uplink; sourced behind lib.sh.
 #
 #     pub (.1), relays     far --- r11 (.11), the bad uplink     home --- r12 (.12)
-. "$E2E/routers.sh"
-. "$E2E/paths.sh"
+. "$E2E/lib/routers.sh"
+. "$E2E/lib/paths.sh"
 PLAIN_FAR=172.20.0.11
 
 sites_begin() { # KIND: of r11

@@ -2,10 +2,10 @@
 # firewall, and defines `reloads`, which must leave only what a reboot would keep.
 #
 #     laptop (a member), phone, stranger, web --- home --- nas (offered), safe (not offered)
-. "$E2E/networks.sh"
-. "$E2E/neighbours.sh"
-. "$E2E/problems.sh"
-. "$E2E/settings.sh"
+. "$E2E/lib/networks.sh"
+. "$E2E/lib/neighbours.sh"
+. "$E2E/lib/problems.sh"
+. "$E2E/lib/settings.sh"
 LAN=192.168.75.0/24 NAS=192.168.75.10 SAFE=192.168.76.10 LAN6=fd75::/64 NAS6=fd75::10
 WEB=198.51.100.7
 APPLIED=0 # the exit status of --apply while this host forwards

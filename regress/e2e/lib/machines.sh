@@ -14,9 +14,9 @@
 # $DIR/typed.log has the commands, and the daemons' warnings between them.
 
 LATENCY=0
-. "$E2E/networks.sh"
-. "$E2E/routers.sh"
-. "$E2E/settings.sh"
+. "$E2E/lib/networks.sh"
+. "$E2E/lib/routers.sh"
+. "$E2E/lib/settings.sh"
 
 STORED="etc/wesher lib/wesher lib/wesher-priv"
 # LeakSanitizer cannot run under strace. An abort cannot be mistaken for a refusal.

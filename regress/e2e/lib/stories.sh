@@ -19,9 +19,9 @@
 
 [ "${LENGTH:-}" != long ] || : "${QUIET_SECONDS:=150}"
 : "${LATENCY:=10}" "${QUIET_SECONDS:=15}"
-. "$E2E/networks.sh"
-. "$E2E/routers.sh"
-. "$E2E/debian.sh"
+. "$E2E/lib/networks.sh"
+. "$E2E/lib/routers.sh"
+. "$E2E/lib/debian.sh"
 
 begin_story() {
 	begin_debian

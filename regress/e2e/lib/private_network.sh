@@ -1,5 +1,5 @@
 # For scenarios with servers that share a provider's private network; sourced behind lib.sh.
-. "$E2E/paths.sh"
+. "$E2E/lib/paths.sh"
 PREFER="--prefer-net 10.0.0.0/16"
 
 # The provider routes each /32 by itself, and counts packets to private addresses on its public side.

@@ -2,7 +2,7 @@
 # (see release.sh), "new" is this tree. They compare what programs read. The
 # wording of sentences and help texts may change.
 
-. "$E2E/release.sh"
+. "$E2E/lib/release.sh"
 command -v jq >/dev/null || skip_all "jq is missing"
 release_build
 NEW_WESHER=$WESHER

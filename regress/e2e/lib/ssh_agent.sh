@@ -1,5 +1,5 @@
 # For scenarios with an ssh-agent; sourced behind lib.sh.
-. "$E2E/recipes.sh"
+. "$E2E/lib/recipes.sh"
 unpacks sshd openssh-server openssh-client libwrap0 '[libwtmpdb0]'
 unset SSH_AUTH_SOCK SSH_AGENT_PID
 

@@ -4,8 +4,8 @@
 #	enforce VERSION NAME...       each of them does
 #	passes FROM TO PORT           a test of TCP; TO is a host or an address
 #	blocked FROM TO PORT          likewise
-. "$E2E/admin.sh"
-. "$E2E/networks.sh"
+. "$E2E/lib/admin.sh"
+. "$E2E/lib/networks.sh"
 
 # Prints rules that let nothing pass.
 blocks_all() { # VERSION
