@@ -45,7 +45,7 @@ check "no commit, no tarball, also inside a different repository" no_git
 # A small clone with local changes. The stand-in for dpkg-buildpackage compiles nothing.
 clone=$OUT/clone
 mkdir "$clone" "$OUT/stubs"
-cp -R --parents .gitignore Makefile dist man/news.md regress/unit/common/addr.c "$clone"
+cp -R --parents .gitignore Makefile regress/tests.mk dist man/news.md regress/unit/common/addr.c "$clone"
 (
 	cd "$clone" || exit
 	touch edited.c deleted.c

@@ -6,9 +6,8 @@ need pkg-config
 unset MAKEFLAGS MFLAGS MAKELEVEL
 TOP=$PWD
 
-# Without test sources the Makefile's grep would read standard input.
 build() { # [MAKE-ARGUMENT...]
-	"$MAKE" -s O=build "$@" build/libcommon.a </dev/null
+	"$MAKE" -s O=build "$@" build/libcommon.a
 }
 add_source() { # NAME
 	printf '#include "common/%s.h"\nint %s = 1;\n' "$1" "$1" >"common/$1.c"
@@ -17,7 +16,8 @@ add_source() { # NAME
 new_tree() { # DIRECTORY
 	mkdir -p "$OUT/$1/common" && cd "$OUT/$1" && cp "$TOP/Makefile" . &&
 	    cp "$TOP/common/pathnames.h.in" common &&
-	    mkdir -p wesher/x/y && touch wesher/x/empty.c wesher/x/y/empty.c &&
+	    mkdir -p regress wesher/x/y &&
+	    touch regress/tests.mk wesher/x/empty.c wesher/x/y/empty.c &&
 	    add_source first && add_source second
 }
 archive_has() { # OBJECT...

@@ -21,11 +21,11 @@ stub stubs/dpkg-query 'exit 1'
 stub stubs/apt-get "printf '%s\\n' \"\$@\" >>$OUT/apt"
 stub stubs/id 'echo "$STUB_UID"'
 stub stubs/sudo 'shift; exec "$@"'
-stub stubs/unshare '[ "$2" = true ] || [ "$STUB_KERNEL" = wireguard ]'
+stub stubs/unshare '[ "$2" != ip ] || [ "$STUB_KERNEL" = wireguard ]'
 stub stubs/wireguard-go true
 stub tree/regress/e2e/tools/demo 'echo "ran ${WESHER_TEST_USERSPACE:+over wireguard-go }here"'
 stub tree/regress/vm/run 'echo "ran in the VM"'
-cp --parents Makefile regress/demo regress/lib/deps regress/e2e/lib/needs "$OUT/tree"
+cp --parents Makefile regress/tests.mk regress/demo regress/lib/deps regress/e2e/lib/needs "$OUT/tree"
 
 installs() { # UID KERNEL WHERE PACKAGES
 	: >"$OUT/apt"
