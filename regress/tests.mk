@@ -6,15 +6,16 @@ LD_TEST = $(call once,LD_TEST,$(call pc,--libs,cmocka))
 # Tests may call all of these.
 A_WESHER = $(call archives,command gossip subprocesses shared)
 
-# Unit tests: each C file is one cmocka program that speaks TAP. Those of
+# Unit tests: each C file outside rig/ is one cmocka program that speaks TAP. Those of
 # regress/unit/priv and regress/unit/policy link the archives of these folders first.
-UNIT := $(wildcard regress/unit/*/*.c regress/unit/*/*/*.c)
+RIG := $(wildcard regress/unit/rig/*.c)
+UNIT := $(filter-out $(RIG),$(wildcard regress/unit/*/*.c regress/unit/*/*/*.c))
 unit = $(patsubst regress/%.c,$(O)/%,$(1))
 including = $(call unit,$(shell grep -lE 'include "regress/($(1))' $(UNIT)))
 T_PRIV = $(call unit,$(filter regress/unit/priv/% regress/unit/policy/%,$(UNIT)))
 T_WESHER = $(filter-out $(T_PRIV),$(call unit,$(UNIT)))
 # cmocka 1 lacks the replacements for the assertions that cmocka 2 deprecates.
-$(O)/obj/regress/%.o: ALL_CPPFLAGS += -DCMOCKA_DISABLE_DEPRECATION_WARNINGS
+$(O)/obj/regress/%.o $(O)/never-oom/%.o: ALL_CPPFLAGS += -DCMOCKA_DISABLE_DEPRECATION_WARNINGS
 $(call obj,$(shell grep -l WESHER_VERSION $(UNIT))): Makefile
 # These run in the simulator.
 T_HOSTS := $(call including,sim/|unit/rig/forgery.h)
@@ -71,41 +72,55 @@ $(O)/never-oom/%.o: %.c | $(PATHNAMES)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) -Dmalloc=__real_malloc \
 	    -Dcalloc=__real_calloc -Dreallocarray=__real_reallocarray \
-	    -MMD -MP -c -o $@ $<
+	    -Drealloc=__real_realloc -Dstrdup=__real_strdup -MMD -MP -c -o $@ $<
+
+# A program links rig/NAME.c if it includes rig/NAME.h, even through another rig. Some rigs
+# stand in for functions of the product, so an archive would give them to the wrong tests.
+# Each word of RIG_USES is FILE:HEADER.
+RIG_USES := $(shell grep -Ho 'regress/unit/rig/[a-z0-9_]*\.h' $(UNIT) \
+	$(wildcard regress/unit/rig/*.h regress/fuzz/*.c))
+rig_headers = $(foreach header,$(patsubst $(1):%,%,$(filter $(1):%,$(RIG_USES))), \
+	$(header) $(call rig_headers,$(header)))
+rig_sources = $(filter $(patsubst %.h,%.c,$(call rig_headers,$(1:$(O)/%=regress/%.c))),$(RIG))
+rig_objects = $(patsubst %.c,$(O)/$(if $(filter $(1),$(T_OOM)),never-oom,obj)/%.o, \
+	$(call rig_sources,$(1)))
+$(foreach program,$(T_PRIV) $(T_WESHER) $(F_PRIV) $(F_WESHER) $(O)/fuzz/seeds, \
+	$(eval $(program): $(call rig_objects,$(program))))
+OBJECTS_FIRST = $(filter %.o,$^) $(filter %.a,$^)
 
 $(T_PRIV): $(O)/unit/%: $(O)/obj/regress/unit/%.o $(A_POLICY) $(A_PRIV) $(A_WESHER) \
     $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV) $(LD_WESHER) $(LD_TEST)
+	$(CC) $(ALL_LDFLAGS) -o $@ $(OBJECTS_FIRST) $(LD_PRIV) $(LD_WESHER) $(LD_TEST)
 
 $(filter-out $(T_HOSTS),$(T_WESHER)): $(O)/unit/%: \
     $(O)/obj/regress/unit/%.o $(A_WESHER) $(A_POLICY) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_TEST)
+	$(CC) $(ALL_LDFLAGS) -o $@ $(OBJECTS_FIRST) $(LD_WESHER) $(LD_TEST)
 
 $(filter-out $(T_OOM),$(T_HOSTS)): $(O)/unit/%: $(O)/obj/regress/unit/%.o \
     $(SIM_LIB) $(A_WESHER) $(A_POLICY) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_PRIV) $(LD_TEST)
+	$(CC) $(ALL_LDFLAGS) -o $@ $(OBJECTS_FIRST) $(LD_WESHER) $(LD_PRIV) $(LD_TEST)
 
 $(filter $(T_OOM),$(T_HOSTS)): $(O)/unit/%: $(O)/obj/regress/unit/%.o \
     $(SIM_LIB:$(O)/obj/%=$(O)/never-oom/%) $(A_WESHER) $(A_POLICY) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_PRIV) $(LD_TEST)
+	$(CC) $(ALL_LDFLAGS) -o $@ $(OBJECTS_FIRST) $(LD_WESHER) $(LD_PRIV) $(LD_TEST)
 
 $(F_PRIV): $(O)/fuzz/%: $(O)/obj/regress/fuzz/%.o $(filter %.o,$(F_MAIN)) \
     $(A_POLICY) $(A_PRIV) $(A_WESHER) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $^ $(LD_PRIV)
+	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $(OBJECTS_FIRST) $(LD_PRIV)
 
 $(F_WESHER): $(O)/fuzz/%: $(O)/obj/regress/fuzz/%.o $(filter %.o,$(F_MAIN)) \
     $(A_WESHER) $(A_POLICY) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $^ $(LD_WESHER) $(LD_TEST)
+	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $(OBJECTS_FIRST) $(LD_WESHER) $(LD_TEST)
 
 $(O)/fuzz/seeds: $(O)/obj/regress/fuzz/seeds.o $(A_WESHER) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER)
+	$(CC) $(ALL_LDFLAGS) -o $@ $(OBJECTS_FIRST) $(LD_WESHER)
 
 fuzz-programs: $(F_PRIV) $(F_WESHER) $(O)/fuzz/seeds
 

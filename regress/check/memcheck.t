@@ -17,7 +17,7 @@ if [ -n "${ALL:-}" ]; then
 		name=${c#regress/unit/}
 		name=${name%.c}
 		case $name in
-		command/launch/exec_priv | policy/table) ;;
+		rig/* | command/launch/exec_priv | policy/table) ;;
 		*) grep -q rig/host.h "$c" || names="$names $name" ;;
 		esac
 	done

@@ -17,11 +17,7 @@
 #include "wesher/policy/policy.h"
 #include "wesher/command/compiler/compiler.h"
 #include "wesher/shared/rules/rules.h"
-/* This program has a kernel that can refuse some tables and take others. */
-#define nftables_load fk_nftables_load
-static int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 #include "regress/unit/rig/fake_kernel.h"
-#undef nftables_load
 
 enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
 
@@ -30,21 +26,6 @@ static struct wgkey wgkey;
 static struct priv *p;
 static char dir_path[32];
 static int dir;
-static bool refuses_rules; /* the kernel takes only a table without any */
-
-int
-nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
-{
-	struct nft n;
-	bool has_rules;
-
-	nft_init(&n, "test");
-	write(&n, arg);
-	has_rules = memmem(n.b, n.len, "signed_to_", 10) != NULL;
-	free(n.b);
-	return refuses_rules && has_rules ? -ENOMEM
-					  : fk_nftables_load(write, arg);
-}
 
 static int
 request(union policy_msg m, enum policy_type type)
@@ -64,7 +45,6 @@ begin(void)
 	bool created;
 
 	memset(&fk, 0, sizeof(fk));
-	refuses_rules = false;
 	assert_non_null(p = calloc(1, sizeof(*p)));
 	p->boundary = p->access.fd = -1;
 	p->env.pol = &pol;
@@ -742,18 +722,18 @@ default_deny_while_the_kernel_refuses_the_rules(void **state)
 {
 	(void)state;
 	assert_int_equal(table_set(p), 0);
-	refuses_rules = true;
+	fk.refuses_rules = true;
 	assert_int_equal(loads(rules_by(ADMIN, 1, "")), ENOMEM);
 	assert_int_equal(filter_state(), AWAITS_RULES);
-	refuses_rules = false;
+	fk.refuses_rules = false;
 	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
 	assert_int_equal(filter_state(), POLICY_FILTER_HAS_RULES);
 
-	refuses_rules = true;
+	fk.refuses_rules = true;
 	has_tunnel_to_db();
 	assert_int_equal(filter_state(), AWAITS_RULES);
 	assert_int_equal(p->table.reported.error, ENOMEM);
-	refuses_rules = false;
+	fk.refuses_rules = false;
 	assert_int_equal(table_set(p), 0);
 	assert_int_equal(filter_state(), POLICY_FILTER_HAS_RULES);
 }

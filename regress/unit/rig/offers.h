@@ -4,122 +4,28 @@
 /* Members that offer prefixes and devices to the mesh of replies.h. */
 #include "regress/unit/rig/administrator.h"
 
-static struct node a, b, c;
+extern struct node a, b, c;
 /* The offer that the test is putting together. */
-static struct {
+struct played_offer {
 	uint8_t b[OFFER_BYTES_MAX];
 	size_t len;
-} offer;
+};
+extern struct played_offer offer;
 
-static inline void
-accept_range(const char *from, const char *text)
-{
-	struct accepted_prefix *g = &w.conf.ranges.v[w.conf.ranges.n++];
-
-	g->net = prefix(text);
-	strlcpy(g->from, from, sizeof(g->from));
-}
-
-static inline void
-add_net(struct ipnet n)
-{
-	offer.len = (size_t)(offer_put_net(offer.b + offer.len, &n) - offer.b);
-}
-
-static inline void
-add_device(const char *name, uint8_t key)
-{
-	struct offered_device d = {0};
-
-	strlcpy(d.name, name, sizeof(d.name));
-	memset(d.key, key, WG_KEY_LEN);
-	offer.len =
-	    (size_t)(offer_put_device(offer.b + offer.len, &d) - offer.b);
-}
-
-static inline void
-announce(struct node *n)
-{
-	offer_digest(offer.b, offer.len, w.offers[n->k]);
-	n->inc++;
-	alive(n);
-	settle();
-}
-
-static inline void
-send_parts(const struct node *n)
-{
-	struct offer_message m = {
-	    .type = USER_OFFER_REPLY, .total = (uint16_t)offer.len};
-	uint8_t packet[OFFER_MESSAGE_MAX];
-	size_t at;
-
-	memcpy(m.digest, w.offers[n->k], OFFER_DIGEST_LEN);
-	for (at = 0; at < offer.len; at += m.part.len) {
-		m.offset = (uint16_t)at;
-		m.part = (struct slice){offer.b + at,
-		    offer.len - at < OFFER_PART_MAX ? offer.len - at
-						    : OFFER_PART_MAX};
-		hear((uint8_t[]){192, 0, 2, n->k}, packet,
-		    (ssize_t)offer_message_put(&m, packet));
-	}
-	settle();
-}
-
-static inline void
-offers(struct node *n)
-{
-	announce(n);
-	send_parts(n);
-	offer.len = 0;
-}
-
-static inline void
-offers_nothing(struct node *n)
-{
-	memset(w.offers[n->k], 0, OFFER_DIGEST_LEN);
-	n->inc++;
-	alive(n);
-	settle();
-}
-
-static inline void
-offers_net(struct node *n, const char *text)
-{
-	add_net(prefix(text));
-	offers(n);
-}
+void accept_range(const char *from, const char *text);
+void add_net(struct ipnet n);
+void add_device(const char *name, uint8_t key);
+void announce(struct node *n);
+void send_parts(const struct node *n);
+void offers(struct node *n);
+void offers_nothing(struct node *n);
+void offers_net(struct node *n, const char *text);
 
 /* The name of its router; "": it has none; NULL: it is not known. */
-static inline const char *
-router_of(const char *text)
-{
-	const struct ipnet n = prefix(text);
-	struct route *rt = choice_first(&w.mesh->routes.choice);
+const char *router_of(const char *text);
 
-	while (rt != NULL && ipnet_cmp(&rt->net, &n) != 0)
-		rt = choice_next(rt);
-	return rt == NULL ? NULL : rt->router ? rt->router->member->name : "";
-}
-
-static inline void
-add_nets(unsigned first, unsigned n)
-{
-	for (; n > 0; n--, first++)
-		add_net((struct ipnet){
-		    {4, {172, (uint8_t)(16 + first / 256), (uint8_t)first}},
-		    24});
-}
-
-static inline int
-setup_offers(void **state)
-{
-	a = (struct node){"a", 2, 1, 1, MSG_S_ALIVE};
-	b = (struct node){"b", 3, 1, 1, MSG_S_ALIVE};
-	c = (struct node){"c", 4, 1, 1, MSG_S_ALIVE};
-	offer.len = 0;
-	return setup_replies(state);
-}
+void add_nets(unsigned first, unsigned n);
+int setup_offers(void **state);
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_offers, teardown)
 

@@ -4,23 +4,17 @@
 /*
  * The rig of mesh.h with surroundings that answer by themselves, for the tests of rules/ and routes/.
  * In pass_time(), wesher-priv keeps the routes, devices and access rules that it grants,
- * and the members answer pings. Include this file first.
+ * and the members answer pings.
  */
 #include <sys/param.h>
 
-#include "wesher/gossip/net/net.h"
-
-/* mesh.h notes only a part of each request, so policy_request() below comes before it. */
-uint32_t note_request(union policy_msg *m, enum policy_type type);
-#define policy_request note_request
 #include "regress/unit/rig/mesh.h"
 #include "wesher/shared/lib/event.h"
-#undef policy_request
 
 #define OPEN_REQUESTS_MAX 2048
 #define SELF_KEY	  0x80 /* each byte of this host's WireGuard key */
 
-static struct {
+struct played {
 	union policy_msg request[OPEN_REQUESTS_MAX]; /* by their number */
 	enum policy_type unsent; /* these requests run out of memory */
 	enum policy_type refused; /* the next `refusals` of these get `error` */
@@ -36,203 +30,44 @@ static struct {
 	uint8_t rules[4096];
 	size_t rules_len;
 	bool denies; /* the last request for default deny */
-} played;
+};
+extern struct played played;
 
 /* The last result of a command that returned an id. */
-static struct {
+struct last_result {
 	char doc[2048];
 	unsigned n;
-} done;
+};
+extern struct last_result done;
 
 /* The last event of each kind, as `wesher monitor` gets it. */
-static struct {
+struct last_event {
 	char member[80];
 	bool has_why;
 	unsigned n;
-} events[EVENT_KINDS];
+};
+extern struct last_event events[EVENT_KINDS];
 
 /* The reply to a command that is answered at once. */
-static char reply[768];
+extern char reply[768];
 
 #define assert_has(text, part) assert_non_null(strstr(text, part))
 
-uint32_t
-policy_request(union policy_msg *m, enum policy_type type)
-{
-	uint32_t seq;
-
-	if (type == played.unsent)
-		return 0;
-	seq = note_request(m, type);
-	assert_true(w.nasked - w.answered < OPEN_REQUESTS_MAX);
-	if (type != POLICY_VACANT)
-		played.request[seq % OPEN_REQUESTS_MAX] = *m;
-	if (type == POLICY_FILTER)
-		played.denies = m->filter.denies;
-	return seq;
-}
-
-static inline void
-refuse_next(unsigned n, enum policy_type type, int error)
-{
-	played.refused = type;
-	played.refusals = n;
-	played.error = error;
-}
-
-static inline struct ipnet
-prefix(const char *text)
-{
-	struct ipnet n;
-
-	assert_int_equal(ipnet_parse(text, &n), 0);
-	return n;
-}
+void refuse_next(unsigned n, enum policy_type type, int error);
+struct ipnet prefix(const char *text);
 
 /* The entry of a prefix, which is added without a key if it is missing. */
-static inline struct policy_route *
-kernel_entry(const struct policy_ip *addr, uint32_t bits)
-{
-	struct policy_route *r = played.route;
-
-	for (; r < played.route + played.nroutes; r++)
-		if (r->bits == bits &&
-		    memcmp(&r->addr, addr, sizeof(*addr)) == 0)
-			return r;
-	assert_true(++played.nroutes < OPEN_REQUESTS_MAX);
-	*r = (struct policy_route){.addr = *addr, .bits = bits};
-	return r;
-}
+struct policy_route *kernel_entry(const struct policy_ip *addr, uint32_t bits);
 
 /* The byte of the key to which the kernel sends a prefix; 0: it has no such route. */
-static inline unsigned
-kernel_router(const char *text)
-{
-	const struct ipnet n = prefix(text);
-	struct policy_ip addr = {0};
+unsigned kernel_router(const char *text);
 
-	policy_ip_to(&addr, &n.ip);
-	return kernel_entry(&addr, n.bits)->key[0];
-}
-
-static inline void
-grant(enum policy_type type, const union policy_msg *m)
-{
-	if (type == POLICY_ROUTE)
-		*kernel_entry(&m->route.addr, m->route.bits) = m->route;
-	else if (type == POLICY_PEER_SET)
-		played.peer[m->peer_set.key[0]] = m->peer_set;
-	else if (type == POLICY_PEER_DEL)
-		played.peer[m->peer_del.key[0]].namelen = 0;
-	else if (type == POLICY_RULES) {
-		played.rules_len = m->rules.offset + m->rules.len;
-		assert_true(played.rules_len <= sizeof(played.rules));
-		memcpy(
-		    played.rules + m->rules.offset, m->rules.b, m->rules.len);
-	}
-}
-
-static inline void
-send_counters(uint32_t seq)
-{
-	struct policy_stat s = {.h.seq = seq, .handshake = w.wall};
-	unsigned k;
-
-	for (k = 0; k < 256; k++) {
-		if (played.peer[k].namelen == 0)
-			continue;
-		memset(s.key, (int)k, sizeof(s.key));
-		s.rx = played.rx[k];
-		s.endpoint = played.endpoint[k];
-		mesh_stat(w.mesh, w.now, &s);
-	}
-	mesh_stat(w.mesh, w.now,
-	    &(struct policy_stat){.h.seq = seq, .flags = POLICY_STAT_LAST});
-}
-
-static inline void
-serve_request(const struct asked *a)
-{
-	const union policy_msg m = played.request[a->seq % OPEN_REQUESTS_MAX];
-	struct policy_result r = {
-	    .h.seq = a->seq, .request = (uint16_t)a->type};
-
-	if (a->type == played.refused && played.refusals > 0) {
-		played.refusals--;
-		r.error = played.error;
-	} else
-		grant(a->type, &m);
-	if (a->type == POLICY_ROUTE)
-		r.addr = m.route.addr;
-	if (a->type == POLICY_ROUTE || a->type == POLICY_RULES)
-		mesh_result(w.mesh, w.now, &r);
-	else if (a->type == POLICY_STATS)
-		send_counters(a->seq);
-	else
-		result(a, r.error);
-}
-
-static inline void
-answer_all(void)
-{
-	struct msg_ack ack = {0};
-	uint8_t buf[64];
-	unsigned i;
-
-	while (w.answered < w.nasked)
-		serve_request(&w.asked[w.answered++]);
-	for (i = 0; i < sizeof(w.unanswered) / sizeof(w.unanswered[0]); i++) {
-		if ((ack.seqno = w.unanswered[i].seqno) == 0)
-			continue;
-		w.unanswered[i].seqno = 0;
-		hear(w.unanswered[i].to.ip.b, buf,
-		    msg_put_ack(buf, sizeof(buf), &ack));
-	}
-}
-
-static inline void
-pass_time(int64_t us)
-{
-	const int64_t end = w.now + us;
-
-	for (answer_all(); w.now < end; answer_all())
-		run_for(MIN(end - w.now, 25 * US_PER_MS), false);
-}
+void send_counters(uint32_t seq);
+void pass_time(int64_t us);
 
 /* Long enough for each consequence that waits for no timeout. */
-static inline void
-settle(void)
-{
-	pass_time(200 * US_PER_MS);
-}
+void settle(void);
 
-static inline void
-on_command_done(uint32_t id, const char *doc)
-{
-	assert_int_not_equal(id, 0);
-	strlcpy(done.doc, doc, sizeof(done.doc));
-	done.n++;
-}
-
-static inline void
-on_event(const struct event_news *ev, void *arg)
-{
-	(void)arg;
-	strlcpy(events[ev->kind].member, ev->member != NULL ? ev->member : "",
-	    sizeof(events[0].member));
-	events[ev->kind].has_why = ev->why != NULL;
-	events[ev->kind].n++;
-}
-
-static inline int
-setup_replies(void **state)
-{
-	memset(&played, 0, sizeof(played));
-	memset(&done, 0, sizeof(done));
-	memset(events, 0, sizeof(events));
-	ops.command_done = on_command_done;
-	event_follow(on_event, NULL);
-	return setup(state);
-}
+int setup_replies(void **state);
 
 #endif

@@ -167,10 +167,10 @@ test_announced_only_when_enforced(void **state)
 	start();
 	first = signed_rules(ADMIN, RULES_1);
 	second = signed_rules(ADMIN, RULES_2);
-	assert_true(load_rules(&first));
+	assert_true(give_rules(&first));
 	run_for(US_PER_S, false);
 	assert_int_equal(our_meta().rules.version, 0);
-	assert_false(load_rules(&second));
+	assert_false(give_rules(&second));
 	assert_has(reply, "try again");
 	sends_notice(a.k, second.stamp, false);
 	deliver(&second);
@@ -183,7 +183,7 @@ assert_refused(struct signed_text s, const char *why)
 {
 	const unsigned before = count(POLICY_RULES);
 
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	assert_has(reply, why);
 	member_sends(&s);
 	assert_int_equal(count(POLICY_RULES), before);
@@ -225,11 +225,11 @@ test_versions_only_rise(void **state)
 	assert_refused(signed_rules(ADMIN, RULES_1), "write version 3");
 	assert_refused(signed_rules(STRANGER, "version 3"), "no administrator");
 	s = signed_rules(ADMIN, "# no version");
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	s = signed_rules(ADMIN, "version 2");
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	s = signed_rules(ADMIN, "version 1003");
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	s = apply_rules("version 1002");
 	assert_enforces(&s);
 }
@@ -243,7 +243,7 @@ test_load_needs_admission_require(void **state)
 	w.conf.admission = ADMISSION_WARN;
 	start();
 	s = signed_rules(ADMIN, RULES_1);
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	assert_has(reply, "--admission require");
 }
 
@@ -285,7 +285,7 @@ test_refusals_of_wesher_priv(void **state)
 		assert_int_equal(our_meta().rules.version, 0);
 	}
 	played.unsent = POLICY_RULES;
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	played.unsent = 0;
 	apply_rules(RULES_1);
 	assert_enforces(&s);
@@ -594,9 +594,9 @@ test_new_administrator_starts_at_any_version(void **state)
 	replace_admin();
 	assert_true(ruleset_signer_is_retired(&w.mesh->ruleset));
 	s = signed_rules(ADMIN, "version 5001");
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	s = signed_rules(NEXT_ADMIN, RULES_1);
-	assert_true(load_rules(&s));
+	assert_true(give_rules(&s));
 	settle();
 	assert_enforces(&s);
 }
@@ -612,10 +612,10 @@ test_rules_of_a_retired_key_are_offered_once(void **state)
 	replace_admin();
 	s = signed_rules(ADMIN, RULES_1);
 	refuse_next(1, POLICY_RULES, EKEYREVOKED);
-	assert_true(load_rules(&s));
+	assert_true(give_rules(&s));
 	settle();
 	assert_int_equal(count(POLICY_RULES), 1);
-	assert_false(load_rules(&s));
+	assert_false(give_rules(&s));
 	assert_int_equal(our_meta().rules.version, 0);
 }
 
