@@ -83,6 +83,36 @@ an_allow_list_for_a_part_of_the_overlay_is_not_widened(void **state)
 }
 
 static void
+an_indirect_allow_list_is_not_widened(void **state)
+{
+	static const struct {
+		const char *target, *rest;
+		bool is_added;
+	} rows[] = {
+	    {"ACCEPT", POLICY, false},
+	    {"RETURN", "-A MESH -j DROP", false},
+	    {"RETURN", POLICY, true},
+	    {"MARK --set-xmark 0x1/0x1",
+		POLICY "-A INPUT -m mark --mark 0x1/0x1 -j ACCEPT", false},
+	    {"MARK --set-xmark 0x1/0x1",
+		POLICY "-A INPUT -m mark --mark 0x2/0x2 -j ACCEPT", true},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < COUNT(rows); i++) {
+		const char *listing = pool_printf(
+		    "-A INPUT -j MESH\n"
+		    "-A MESH -i wgoverlay -p tcp --dport 22 -j %s\n%s",
+		    rows[i].target, rows[i].rest);
+		const struct chain_edits e = edits_for(listing);
+
+		if (adds(&e, MESH_INPUT) != rows[i].is_added)
+			fail_msg("%s", listing);
+	}
+}
+
+static void
 only_a_rule_that_names_a_need_settles_it(void **state)
 {
 	static const struct {
@@ -272,6 +302,7 @@ main(void)
 	    cmocka_unit_test(only_a_rule_that_names_a_need_settles_it),
 	    cmocka_unit_test(
 		an_allow_list_for_a_part_of_the_overlay_is_not_widened),
+	    cmocka_unit_test(an_indirect_allow_list_is_not_widened),
 	    cmocka_unit_test(rules_go_between_the_denials_and_the_end),
 	    cmocka_unit_test(a_misplaced_rule_moves_and_is_no_leftover),
 	    cmocka_unit_test(the_walk_follows_the_packet),
