@@ -76,6 +76,35 @@ test_a_busy_tunnel_on_tcp_tries_udp_only_once_it_passes(void **state)
 	assert_true(works_within(20 * S, r, PEERS_PATH_DIRECT));
 }
 
+/* The stall begins at each moment of the move from TCP to UDP. */
+static void
+test_a_stall_is_not_taken_for_a_filter(void **state)
+{
+	struct remote *r;
+	int64_t delay;
+
+	for (delay = 0; delay < 600 * MS; delay += RTT / 2) {
+		start_again(state);
+		r = open_remote(2, RELAY);
+		net.no_udp = true;
+		publish(r, PEERS_JOIN_REPLY);
+		assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
+		net.no_udp = false;
+		while (!is_same(&r->k.endpoint, &r->at)) {
+			assert_true(w.now < 60 * S);
+			run(10 * MS);
+		}
+		run(delay);
+		net.stalled_until = w.now + 1400 * MS;
+		while (w.now < net.stalled_until) {
+			w.now += 70 * MS; /* This host waits for a processor. */
+			step(w.now);
+		}
+		run(40 * S);
+		assert_true(works(r, PEERS_PATH_DIRECT));
+	}
+}
+
 static struct remote *
 busy_after_failed_punches(void)
 {
@@ -129,6 +158,7 @@ main(void)
 	    TEST(test_an_answer_outside_of_the_tunnel_ends_the_wait),
 	    TEST(test_a_path_without_any_answer_is_lost_in_the_end),
 	    TEST(test_a_busy_tunnel_on_tcp_tries_udp_only_once_it_passes),
+	    TEST(test_a_stall_is_not_taken_for_a_filter),
 	    TEST(test_an_outage_of_this_host_is_not_blamed_on_the_routers),
 	    TEST(test_a_further_punch_waits_for_an_idle_moment),
 	    TEST(test_a_tunnel_that_is_never_idle_still_gets_its_direct_path),
