@@ -2,6 +2,7 @@
  * Clients that end only when their socket reports an error.
  *
  *	sender idle ADDR PORT          wait on a TCP connection
+ *	sender busy ADDR PORT          send on a TCP connection, without waiting for answers
  *	sender udp ADDR PORT           send datagrams on a connected socket
  *	sender udp ADDR PORT SOURCE    the same on an unconnected one, which ignores errors
  */
@@ -14,8 +15,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LIFETIME_S  900
-#define INTERVAL_US 20000
+#define LIFETIME_S	900
+#define UDP_INTERVAL_US 20000
+#define TCP_INTERVAL_US 200000
 
 static struct addrinfo *
 parse(const char *addr, const char *port)
@@ -32,17 +34,18 @@ int
 main(int argc, char **argv)
 {
 	static struct addrinfo *to, *from;
-	bool is_idle;
+	bool is_idle, is_udp;
 	char byte;
 	int fd;
 
 	if (argc < 4)
-		errx(2, "usage: sender idle|udp ADDR PORT [SOURCE]");
+		errx(2, "usage: sender idle|busy|udp ADDR PORT [SOURCE]");
 	alarm(LIFETIME_S);
 	is_idle = strcmp(argv[1], "idle") == 0;
+	is_udp = strcmp(argv[1], "udp") == 0;
 	to = parse(argv[2], argv[3]);
 	from = argc > 4 ? parse(argv[4], "0") : NULL;
-	fd = socket(to->ai_family, is_idle ? SOCK_STREAM : SOCK_DGRAM, 0);
+	fd = socket(to->ai_family, is_udp ? SOCK_DGRAM : SOCK_STREAM, 0);
 	if ((from != NULL ? bind(fd, from->ai_addr, from->ai_addrlen)
 			  : connect(fd, to->ai_addr, to->ai_addrlen)) == -1)
 		err(1, "%s", argv[2]);
@@ -51,7 +54,7 @@ main(int argc, char **argv)
 		   : sendto(fd, "", 1, 0, to->ai_addr, to->ai_addrlen) == 1 ||
 			 from != NULL) {
 		dprintf(STDOUT_FILENO, ".");
-		usleep(INTERVAL_US);
+		usleep(is_udp ? UDP_INTERVAL_US : TCP_INTERVAL_US);
 	}
 	_exit(1);
 }
