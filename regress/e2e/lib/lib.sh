@@ -208,20 +208,22 @@ stalled() {
 
 # On a busy machine the time in which processes waited for a processor does not
 # count, up to three times SECONDS. Each try starts several processes, so a long wait
-# tries less often.
+# tries less often. The last try begins after the deadline, since a slow one may have looked
+# long before it.
 wait_until() { # SECONDS COMMAND...
 	now
 	stalled
-	wu_start=$NOW wu_stalled=$STALLED wu_most=$(($1 * 100))
+	wu_start=$NOW wu_stalled=$STALLED wu_most=$(($1 * 100)) wu_is_last=
 	# A VM does not learn when the machine around it is busy.
 	[ -z "${WESHER_TEST_EMULATED:-}" ] || wu_most=$((wu_most * 3))
 	shift
 	until "$@" >/dev/null 2>>"${FAILS_STDERR:-/dev/null}"; do
+		[ -z "$wu_is_last" ] || return 1
 		now
 		stalled
 		wu_extra=$(((STALLED - wu_stalled) / 10000))
 		[ $wu_extra -lt $((wu_most * 3)) ] || wu_extra=$((wu_most * 3))
-		[ $((NOW - wu_start)) -lt $((wu_most + wu_extra)) ] || return 1
+		[ $((NOW - wu_start)) -lt $((wu_most + wu_extra)) ] || wu_is_last=yes
 		wu_tenths=$((1 + (NOW - wu_start) / 100))
 		sleep 0.$((wu_tenths < 9 ? wu_tenths : 9))
 	done
