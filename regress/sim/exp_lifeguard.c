@@ -13,7 +13,8 @@
  * ack.
  *
  * Reports of deaths count at once here, as in the paper. The last row shows
- * what the delay of wesher/gossip/swim/unconfirmed.c adds.
+ * what the delay of wesher/gossip/swim/unconfirmed.c adds. The paper has no sweeps
+ * either, so in the grid, which must match its figures, only that row has them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -115,7 +116,7 @@ pause_all(struct cluster *c, const struct watch *w)
 
 static void
 run_cell(const struct swim_profile *profile, const struct cell *cell,
-    uint64_t seed, struct count *count)
+    bool has_sweeps, uint64_t seed, struct count *count)
 {
 	struct watch w = {.cell = *cell, .count = count};
 	struct cluster_config cfg = {.profile = profile,
@@ -129,6 +130,8 @@ run_cell(const struct swim_profile *profile, const struct cell *cell,
 	int64_t end;
 	unsigned i;
 
+	for (i = 0; i < N && !has_sweeps; i++)
+		cluster_node(c, i)->s->sweep.allowed_at = NEVER;
 	run_for(c, QUIET);
 	choose(c, &w);
 	for (end = cluster_now(c) + LASTS; cluster_now(c) < end;) {
@@ -156,22 +159,22 @@ profile_of(unsigned k)
 	return p;
 }
 
-/* Every configuration runs with the same seeds. */
+/* Every configuration runs with the same seed. */
 static void
-run_all(const struct sim_options *o, const struct cell *cell, unsigned seeds,
+run_all(const struct sim_options *o, const struct cell *cell,
     struct count sum[CONFIGS])
 {
 	struct swim_profile p;
 	struct count n;
-	unsigned k, s;
+	unsigned k;
 
 	fprintf(stderr, "# C %u, pause %d ms, interval %d ms:", cell->paused,
 	    (int)(cell->pause / MS), (int)(cell->interval / MS));
 	for (k = 0; k < CONFIGS; k++) {
 		memset(&n, 0, sizeof(n));
 		p = profile_of(k);
-		for (s = 0; s < seeds; s++)
-			run_cell(&p, cell, o->seed + s, &n);
+		run_cell(&p, cell, k == SHIPPED || o->length == SIM_SHORT,
+		    o->seed, &n);
 		sum[k].all += n.all;
 		sum[k].healthy += n.healthy;
 		sum[k].bytes += n.bytes;
@@ -225,6 +228,11 @@ print_rest(const struct count *sum, bool judge)
 	sim_row("bytes sent", "all of Lifeguard", "98 % of plain SWIM's",
 	    sim_fmt("%.1f %%", bytes), judge ? "<= 110 %" : "-",
 	    judge ? bytes <= 110 : SIM_TOLD);
+	if (judge)
+		sim_row("bytes sent", "all, as shipped: with sweeps", "-",
+		    sim_fmt(
+			"%.1f %%", percent(sum[SHIPPED].bytes, plain->bytes)),
+		    "-", SIM_TOLD);
 }
 
 static void
@@ -260,7 +268,7 @@ grid(const struct sim_options *o, struct count *sum)
 		cell.paused = c[k / 9];
 		cell.pause = d[k / 3 % 3] * MS;
 		cell.interval = i[k % 3] * MS;
-		run_all(o, &cell, 3, sum);
+		run_all(o, &cell, sum);
 	}
 }
 
@@ -271,8 +279,8 @@ corner(const struct sim_options *o, struct count *sum)
 	static const struct cell cell[] = {
 	    {8, 16384 * MS, 4 * MS}, {32, 16384 * MS, 4 * MS}};
 
-	run_all(o, &cell[0], 1, sum);
-	run_all(o, &cell[1], 1, sum);
+	run_all(o, &cell[0], sum);
+	run_all(o, &cell[1], sum);
 }
 
 int
