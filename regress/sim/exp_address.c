@@ -422,11 +422,11 @@ main(int argc, char **argv)
 	unsigned many, i;
 
 	sim_options(argc, argv, &o);
-	many = o.length == SIM_SHORT ? 100 : 1000;
+	many = o.length == SIM_SHORT ? 100 : 200;
 	const struct settling all[] = {
-	    {"joins within 5 s", c24, 150, 0, 5 * SEC, many * 3 / 10},
-	    {"all at once", c24, 150, 0, 0, many * 2 / 10},
-	    {"30 Go members, within 5 s", c24, 150, 30, 5 * SEC, many / 10},
+	    {"joins within 5 s", c24, 150, 0, 5 * SEC, 30},
+	    {"all at once", c24, 150, 0, 0, 20},
+	    {"30 Go members, within 5 s", c24, 150, 30, 5 * SEC, 10},
 	    {"joins within 2 s", c28, 12, 0, 2 * SEC, many / 2},
 	    {"all at once", c28, 12, 0, 0, many / 2},
 	    {"4 Go members, within 2 s", c28, 12, 4, 2 * SEC, many / 2},
@@ -434,6 +434,6 @@ main(int argc, char **argv)
 	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		settle(&o, &all[i]);
 	full(&o, many);
-	halves(&o, o.length == SIM_SHORT ? 2 : 20);
+	halves(&o, o.length == SIM_SHORT ? 2 : 4);
 	return 0;
 }

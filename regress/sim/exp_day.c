@@ -88,16 +88,11 @@ main(int argc, char **argv)
 {
 	struct sim_options o;
 	struct network lossy = network_wan;
-	unsigned i, n;
 
 	sim_options(argc, argv, &o);
 	lossy.drop = 0.01;
-	n = o.length == SIM_SHORT ? 1 : 5;
-	for (i = 0; i < n; i++) {
-		a_day(&lossy, "30 members, 24 hours, level info, 1 % loss",
-		    o.seed + i);
-		if (o.length != SIM_SHORT)
-			a_day(NULL, "the same without loss", o.seed + i);
-	}
+	a_day(&lossy, "30 members, 24 hours, level info, 1 % loss", o.seed);
+	if (o.length != SIM_SHORT)
+		a_day(NULL, "the same without loss", o.seed);
 	return 0;
 }

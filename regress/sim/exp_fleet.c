@@ -479,14 +479,15 @@ main(int argc, char **argv)
 		measure_servers(&o, n);
 		return 0;
 	}
+	if (o.length == SIM_FULL) {
+		measure_events(&o, 300);
+		measure_idle(&o, 300);
+		measure_servers(&o, 300);
+		return 0;
+	}
 	measure_servers(&o, 100);
 	measure_churn(&o, o.length == SIM_SHORT ? 40 : 480);
 	measure_events(&o, o.length == SIM_SHORT ? 66 : 100);
 	measure_idle(&o, o.length == SIM_SHORT ? 40 : 100);
-	if (o.length == SIM_LONG) {
-		measure_events(&o, 300);
-		measure_idle(&o, 300);
-		measure_servers(&o, 300);
-	}
 	return 0;
 }

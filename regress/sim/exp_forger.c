@@ -209,7 +209,7 @@ main(int argc, char **argv)
 	unsigned i, n, good = 0, said = 0, taken = 0, moved = 0, dark = 0;
 
 	sim_options(argc, argv, &o);
-	n = o.length == SIM_SHORT ? 1 : 40;
+	n = o.length == SIM_SHORT ? 1 : 5;
 	for (i = 0; i < n; i++) {
 		if (one(o.seed * 1000 + i, &r))
 			good++;

@@ -217,11 +217,10 @@ static const struct parting brief[] = {
 	true},
 };
 
-static const struct parting large[] = {
-    {"30 + 30 by the name of --join, a day", 60, 0, {30, 30}, 24 * 3600 * SEC,
-	true},
-    {"500 + 500, an hour", 1000, 0, {500, 500}, 3600 * SEC, false},
-};
+static const struct parting lasting = {"30 + 30 by the name of --join, a day",
+    60, 0, {30, 30}, 24 * 3600 * SEC, true};
+static const struct parting large = {
+    "500 + 500, an hour", 1000, 0, {500, 500}, 3600 * SEC, false};
 
 int
 main(int argc, char **argv)
@@ -230,11 +229,12 @@ main(int argc, char **argv)
 	unsigned i;
 
 	sim_options(argc, argv, &o);
-	for (i = 0; i < sizeof(brief) / sizeof(brief[0]); i++)
-		part_and_heal(&brief[i], o.seed);
-	if (o.length == SIM_SHORT)
-		return 0;
-	for (i = 0; i < sizeof(large) / sizeof(large[0]); i++)
-		part_and_heal(&large[i], o.seed);
+	if (o.length == SIM_FULL)
+		part_and_heal(&large, o.seed);
+	else if (o.length == SIM_LONG)
+		part_and_heal(&lasting, o.seed);
+	else
+		for (i = 0; i < sizeof(brief) / sizeof(brief[0]); i++)
+			part_and_heal(&brief[i], o.seed);
 	return 0;
 }

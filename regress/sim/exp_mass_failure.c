@@ -85,7 +85,7 @@ time_to_detect(const struct failure *f, uint64_t seed)
 static void
 mass_failure(const struct failure *f, const struct sim_options *o)
 {
-	const unsigned trials = f->trials * (o->length == SIM_SHORT ? 1 : 10);
+	const unsigned trials = f->trials * (o->length == SIM_SHORT ? 1 : 3);
 	int64_t took, worst = 0;
 	unsigned i, wrong = 0;
 

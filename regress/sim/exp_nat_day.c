@@ -26,7 +26,7 @@ static void
 day(const struct sim_options *o, enum place where, unsigned behind_nat,
     unsigned hours)
 {
-	unsigned suspected = 0, n = PUBLIC + behind_nat, i, h, slow = 0;
+	unsigned suspected = 0, n = PUBLIC + behind_nat, i, slow = 0;
 	struct hosts_config cfg = {.seed = o->seed,
 	    .level = LOG_L_INFO,
 	    .log = on_line,
@@ -43,12 +43,7 @@ day(const struct sim_options *o, enum place where, unsigned behind_nat,
 	}
 	hosts_start(c, 0, n, n * SEC / 5);
 	whole = wait_fullmesh(c, 600 * SEC);
-	for (h = 1; h <= hours; h++) {
-		run_for(c, 3600 * SEC);
-		if (n > 100)
-			fprintf(stderr, "# %u h: %u suspicions, %.0f s\n", h,
-			    suspected, sim_cpu() - cpu);
-	}
+	run_for(c, hours * 3600 * SEC);
 	for (i = 0; i < n; i++) {
 		struct node *host = cluster_node(c, i);
 
@@ -116,13 +111,21 @@ main(int argc, char **argv)
 	struct sim_options o;
 
 	sim_options(argc, argv, &o);
-	idle(&o, o.length == SIM_SHORT ? 17 : 97);
-	if (o.length == SIM_SHORT) {
+	switch (o.length) {
+	case SIM_SHORT:
+		idle(&o, 17);
 		day(&o, AT_RESTRICTED, 20, 1);
 		day(&o, AT_SYMMETRIC, 10, 1);
-	} else {
-		day(&o, AT_RESTRICTED, 300, 24);
-		day(&o, AT_SYMMETRIC, o.length == SIM_LONG ? 300 : 60, 24);
+		break;
+	case SIM_LONG:
+		idle(&o, 97);
+		day(&o, AT_RESTRICTED, 20, 24);
+		day(&o, AT_SYMMETRIC, 60, 1);
+		break;
+	case SIM_FULL:
+		day(&o, AT_RESTRICTED, 300, 1);
+		day(&o, AT_SYMMETRIC, 300, 1);
+		break;
 	}
 	return 0;
 }

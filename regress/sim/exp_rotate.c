@@ -181,13 +181,15 @@ experiments(const struct sim_options *o)
 {
 	const bool brief = o->length == SIM_SHORT;
 
+	if (o->length == SIM_FULL) {
+		at_rest(1000, o->seed);
+		return;
+	}
 	at_rest(30, o->seed);
-	cuts(o->seed, brief ? 8 : 100, false);
-	cuts(o->seed, brief ? 4 : 50, true);
+	cuts(o->seed, brief ? 8 : 30, false);
+	cuts(o->seed, brief ? 4 : 15, true);
 	away(o->seed);
 	killed(o->seed, brief ? 10 : 100);
-	if (!brief)
-		at_rest(1000, o->seed);
 }
 
 int

@@ -111,7 +111,7 @@ main(int argc, char **argv)
 		at_rest(&o, 1000, 10, 60);
 		events(&o, 1000, 500, 90 * SEC, 600);
 		events(&o, 5000, 100, 90 * SEC, 600);
-		if (o.length == SIM_FULL || !sim_fits(10000))
+		if (!sim_fits(10000))
 			break;
 		/* Two halves would have five thousand suspicions in each
 		 * table. */

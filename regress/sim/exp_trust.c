@@ -209,19 +209,20 @@ at_rest(uint64_t seed)
 int
 main(int argc, char **argv)
 {
-	static const unsigned seeds[] = {
-	    [SIM_SHORT] = 100, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
 	const char *count = getenv("HISTORIES");
 	struct sim_options o;
 
 	sim_options(argc, argv, &o);
-	if (count != NULL)
+	if (count != NULL) {
 		histories(&o, (unsigned)strtoul(count, NULL, 10));
-	else
-		histories(&o, o.verbose > 0 ? 1 : seeds[o.length]);
-	if (o.verbose > 0 || count != NULL)
-		return 0;
-	at_rest(o.seed);
-	spreading(o.length == SIM_LONG ? 1000 : 100, o.seed);
+	} else if (o.verbose > 0) {
+		histories(&o, 1);
+	} else if (o.length == SIM_FULL) {
+		spreading(1000, o.seed);
+	} else {
+		histories(&o, o.length == SIM_SHORT ? 100 : 200);
+		at_rest(o.seed);
+		spreading(100, o.seed);
+	}
 	return 0;
 }

@@ -1,9 +1,7 @@
 #!/bin/sh
-# sim.t [check|more]: the experiments of that place in their short form, or with
-# LENGTH=long in their long one. check is the default, and first tests the simulator
-# itself. Time is virtual, so a figure is the same on every machine.
+# The tests of the simulator itself, and then the experiments in their short form, or with
+# LENGTH=long in their long one. Time is virtual, so a figure is the same on every machine.
 cd "$(dirname "$0")/../.." || exit 1
-place=${1:-check}
 export O="${O:-build}"
 tmp=$(mktemp -d) || exit
 trap 'rm -rf "$tmp"' EXIT
@@ -40,28 +38,8 @@ test_simulator() {
 	say $? "another seed is another run"
 }
 
-# Print the experiments of this place. A new one runs in make check.
-experiments() {
-	for c in regress/sim/exp_*.c; do
-		name=${c#*/exp_}
-		name=${name%.c}
-		case $name:$LENGTH in
-		crash:* | lifeguard:* | spread:*) where=sim ;; # they reproduce papers
-		address:short) where=long ;; # minutes; e2e/overlay has its cases
-		address:* | chaos:* | fleet:* | heal:* | mass_failure:*) where="more" ;;
-		*) where=check ;;
-		esac
-		[ "$where" != "$place" ] || echo "$name"
-	done
-}
-
-[ "$place" != check ] || test_simulator
-case ${LENGTH:=short} in
-short) set -- "" ;;
-*) set -- "at full length" ;;
-esac
-# shellcheck disable=SC2046
-regress/sim/run "$LENGTH" $(experiments) >"$tmp/table" 2>"$tmp/log"
+test_simulator
+regress/sim/run "${LENGTH:-short}" >"$tmp/table" 2>"$tmp/log"
 ended=$?
 sed 's/^/# /' "$tmp/log"
 perl regress/sim/report -t "$O/sim.tsv" >"$tmp/tap" || ended=1
@@ -74,6 +52,6 @@ while read -r is text; do
 	esac
 done <"$tmp/rows"
 sed 's/^/# /' "$tmp/table"
-say $ended "every experiment ran${1:+ $1}"
+say $ended "every experiment ran"
 echo "1..$n"
 exit $status
