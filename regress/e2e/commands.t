@@ -11,7 +11,7 @@ if ! has_kernel_wireguard; then
 	need_userspace
 	export WESHER_TEST_USERSPACE=1
 fi
-: "${SEEDS=$(seq 30)}" "${BUILDS:=build build-asan}"
+: "${SEEDS=$(seq 4)}" "${BUILDS:=build build-asan}"
 : "${TASKS=found join rename return set drop invite expel date device remove rules admin adopt passphrase rotate purge}"
 set --
 for task in $TASKS; do

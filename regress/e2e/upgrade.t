@@ -18,6 +18,10 @@ scenarios=$(regress/lib/scenarios upgrade) || exit 1
 		# shellcheck disable=SC2086
 		RELEASE=$release regress/lib/together -j 6 $scenarios
 		echo "@@ end $release $? $(($(date +%s) - began))"
+		# These choose their release themselves, so one run is enough.
+		# shellcheck disable=SC2046
+		scenarios=$(grep -LE '^(RELEASE=|release_build [0-9a-f])' \
+		    $(echo "$scenarios" | grep -vx -e -))
 	done
 	echo "@@ done"
 } | perl regress/lib/tapjoin

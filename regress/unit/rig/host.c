@@ -159,7 +159,7 @@ run_stand_in(const struct conf *c, const struct exec_params *p, int ready)
 	_exit(1);
 }
 
-/* ---- what the Makefile replaces with --wrap */
+/* ---- what regress/tests.mk replaces with --wrap */
 
 __typeof__(exec_priv) __wrap_exec_priv;
 __typeof__(find_programs) __wrap_find_programs;
