@@ -189,6 +189,7 @@ percent(double part, double of)
 	return of > 0 ? 100 * part / of : 0;
 }
 
+/* Doing better than the paper is no failure. print_rest() checks that plain SWIM does err. */
 static void
 row(const char *what, const char *who, double ours, double n, double paper,
     bool judge)
@@ -196,8 +197,8 @@ row(const char *what, const char *who, double ours, double n, double paper,
 	sim_row(sim_fmt("false positives, %s", what), who,
 	    paper > 0 ? sim_fmt("%.2f %%", paper) : "-",
 	    sim_fmt("%.2f %% (%.0f)", ours, n),
-	    judge ? sim_fmt("%.1f to %.1f %%", paper / 2, paper * 2) : "-",
-	    judge ? ours >= paper / 2 && ours <= paper * 2 : SIM_TOLD);
+	    judge ? sim_fmt("<= %.1f %%", paper * 2) : "-",
+	    judge ? ours <= paper * 2 : SIM_TOLD);
 }
 
 static void
