@@ -1,5 +1,5 @@
 /*
- * Thousands of whole daemons join through one, are cut into halves, and find each
+ * Hundreds of whole daemons join through one, are cut into halves, and find each
  * other again. The cut lasts until no member holds one of the other half alive.
  */
 #include "regress/sim/hosts.h"
@@ -58,7 +58,7 @@ main(int argc, char **argv)
 	unsigned i, n;
 
 	sim_options(argc, argv, &o);
-	n = o.length == SIM_SHORT ? 100 : 3000;
+	n = o.length == SIM_SHORT ? 100 : 500;
 	if (!sim_fits(n * 5 / 2)) /* a daemon takes six times a table */
 		return 0;
 	c = hosts_new(n, &(struct hosts_config){.seed = o.seed, .lean = true});

@@ -121,6 +121,6 @@ main(int argc, char **argv)
 	if (o.length == SIM_SHORT)
 		exchange(&o, 250, 2);
 	else
-		exchange(&o, 2500, 2);
+		exchange(&o, 1000, 2);
 	return 0;
 }

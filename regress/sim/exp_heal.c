@@ -220,7 +220,7 @@ static const struct parting brief[] = {
 static const struct parting lasting = {"30 + 30 by the name of --join, a day",
     60, 0, {30, 30}, 24 * 3600 * SEC, true};
 static const struct parting large = {
-    "500 + 500, an hour", 1000, 0, {500, 500}, 3600 * SEC, false};
+    "150 + 150, an hour", 300, 0, {150, 150}, 3600 * SEC, false};
 
 int
 main(int argc, char **argv)

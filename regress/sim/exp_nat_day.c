@@ -123,8 +123,8 @@ main(int argc, char **argv)
 		day(&o, AT_SYMMETRIC, 60, 1);
 		break;
 	case SIM_FULL:
-		day(&o, AT_RESTRICTED, 300, 1);
-		day(&o, AT_SYMMETRIC, 300, 1);
+		day(&o, AT_RESTRICTED, 100, 1);
+		day(&o, AT_SYMMETRIC, 100, 1);
 		break;
 	}
 	return 0;

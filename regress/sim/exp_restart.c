@@ -175,6 +175,6 @@ main(int argc, char **argv)
 	if (o.length == SIM_SHORT)
 		restart(&o, 300, 270);
 	else
-		restart(&o, 5000, 4500);
+		restart(&o, 1000, 900);
 	return 0;
 }

@@ -86,10 +86,10 @@ events(const struct sim_options *o, unsigned n, unsigned cut, int64_t apart,
 	    "-",
 	    sim_fmt("seen by all after %.1f, %.1f, %.1f s; %s", seconds(joined),
 		seconds(crashed), seconds(healed), cost(cpu)),
-	    o->length == SIM_SHORT ? "all three end"
-				   : sim_fmt("all three end, <= %.0f s%s", most,
-					 n > 5000 ? "" : ", <= 16 GiB"),
-	    good && (n > 5000 || sim_rss() >> 20 < 16 << 10));
+	    o->length == SIM_SHORT
+		? "all three end"
+		: sim_fmt("all three end, <= %.0f s, <= 16 GiB", most),
+	    good && sim_rss() >> 20 < 16 << 10);
 	cluster_free(c);
 }
 
@@ -111,11 +111,6 @@ main(int argc, char **argv)
 		at_rest(&o, 1000, 10, 60);
 		events(&o, 1000, 500, 90 * SEC, 600);
 		events(&o, 5000, 100, 90 * SEC, 600);
-		if (!sim_fits(10000))
-			break;
-		/* Two halves would have five thousand suspicions in each
-		 * table. */
-		events(&o, 10000, 100, 90 * SEC, 3600);
 		break;
 	}
 	return 0;

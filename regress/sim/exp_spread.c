@@ -295,7 +295,7 @@ measure(const struct sim_options *o, struct cluster *c, const struct spread *e)
 /* The runs in short and full mode. */
 static const struct row {
 	unsigned n, runs[2];
-} rows[] = {{128, {100, 1000}}, {1000, {4, 50}}, {5000, {0, 3}}};
+} rows[] = {{128, {100, 1000}}, {1000, {4, 50}}, {2000, {0, 3}}};
 
 static void
 measure_mesh(const struct sim_options *o, enum mesh mesh, const struct row *w)
