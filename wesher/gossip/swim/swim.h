@@ -63,6 +63,8 @@ struct member {
 	bool yields_name : 1;
 	bool heard : 1; /* a packet or stream came from its address */
 	bool answered : 1; /* an ack or a push/pull came from its address */
+	/* It had answered from that address before it failed and left the table. */
+	bool answered_earlier : 1;
 	/* Its digest of the records has matched since the last command. */
 	bool confirmed_records : 1;
 	uint8_t sweep : 2; /* enum sweep_state */

@@ -96,6 +96,67 @@ test_saved_failed_are_tried(void **state)
 	assert_true(w.failed_since == 7);
 }
 
+/* Another host reports node2 at this address, where it stays silent. */
+static void
+rumour_of_node2(uint8_t k, uint32_t inc)
+{
+	const uint8_t at[4] = {192, 0, 2, k}, from[4] = {192, 0, 2, 9};
+	uint8_t meta[META_MAX];
+
+	say("node2", at, inc, meta, node_meta(&two[0], meta), from);
+	assert_null(failed_find(w.mesh->join.failed, "node2"));
+}
+
+static void
+node2_answers_and_fails(void)
+{
+	seed("seed");
+	up(0);
+	resolved("192.0.2.2");
+	join_answer(two, 1);
+	w.refuse = true;
+	run_minutes(10);
+	assert_int_equal(w.saved_failed, 1);
+	/* Another member replaces node2 in the saved list of online members. */
+	alive(&two[1]);
+	run_minutes(10);
+	assert_null(state_find_node(&w.mesh->state, "node2"));
+}
+
+static void
+test_a_rumour_does_not_end_the_tries(void **state)
+{
+	(void)state;
+	node2_answers_and_fails();
+	rumour_of_node2(2, two[0].inc + 1);
+	run_minutes(10);
+	w.to2 = 0;
+	run_minutes(10);
+	assert_int_equal(w.saved_failed, 1);
+	assert_true(w.to2 >= 10);
+}
+
+static void
+test_a_rumour_verifies_no_other_address(void **state)
+{
+	(void)state;
+	node2_answers_and_fails();
+	rumour_of_node2(7, two[0].inc + 1);
+	run_minutes(10);
+	assert_int_equal(w.saved_failed, 0);
+}
+
+static void
+test_a_move_after_a_rumour_is_not_verified(void **state)
+{
+	(void)state;
+	node2_answers_and_fails();
+	rumour_of_node2(2, two[0].inc + 1);
+	rumour_of_node2(7, two[0].inc + 2);
+	run_minutes(10);
+	assert_int_equal(w.saved_failed, 0);
+}
+
 static void
 saved_members_are_tried_at_this_hosts_new_port(void **state)
 {
@@ -428,6 +489,9 @@ main(void)
 	    T(test_failed_are_remembered),
 	    T(test_none_are_remembered_with_zero),
 	    T(test_saved_failed_are_tried),
+	    T(test_a_rumour_does_not_end_the_tries),
+	    T(test_a_rumour_verifies_no_other_address),
+	    T(test_a_move_after_a_rumour_is_not_verified),
 	    T(saved_members_are_tried_at_this_hosts_new_port),
 	    T(test_saved_are_tried_at_further_addresses),
 	    T(test_invented_members_own_no_target),
