@@ -150,6 +150,28 @@ test_an_outage_of_this_host_is_not_blamed_on_the_routers(void **state)
 	assert_int_equal(peers_cause(w.peers, r->m), PEERS_CAUSE_NO_HELPER);
 }
 
+/* A relay cannot serve this host while their own tunnel is relayed. */
+static void
+test_a_relay_that_leaves_tcp_for_a_relay_returns(void **state)
+{
+	const struct remote *other = joined_remote(2, RELAY);
+	const struct ipport port = {other->at.ip, RELAY_PORT};
+	struct path_message notice = message_of(other, PATH_RELAY_NOTICE);
+	struct remote *r = joined_remote(3, RELAY);
+
+	(void)state;
+	r->uploads = r->downloads = true;
+	r->open = false;
+	run(300 * S);
+	assert_true(works(r, PEERS_PATH_TCP));
+	memcpy(notice.about, r->meta.pubkey, WG_KEY_LEN);
+	notice.number = RELAY_PORT;
+	deliver(&other->meta.overlay, &notice);
+	complete_handshake(r, &port);
+	assert_true(works_within(2 * S, r, PEERS_PATH_RELAYED));
+	assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
+}
+
 int
 main(void)
 {
@@ -162,6 +184,7 @@ main(void)
 	    TEST(test_an_outage_of_this_host_is_not_blamed_on_the_routers),
 	    TEST(test_a_further_punch_waits_for_an_idle_moment),
 	    TEST(test_a_tunnel_that_is_never_idle_still_gets_its_direct_path),
+	    TEST(test_a_relay_that_leaves_tcp_for_a_relay_returns),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
