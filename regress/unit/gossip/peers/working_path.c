@@ -172,6 +172,25 @@ test_a_relay_that_leaves_tcp_for_a_relay_returns(void **state)
 	assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
 }
 
+static void
+test_a_check_does_not_keep_a_relay_relayed(void **state)
+{
+	struct remote *r;
+
+	(void)state;
+	(void)joined_remote(2, RELAY);
+	r = joined_remote(3, RELAY);
+	r->uploads = r->downloads = true;
+	r->open = false;
+	assert_true(works_within(10 * S, r, PEERS_PATH_RELAYED));
+	while (r->received[PATH_SYNC] == 0) {
+		assert_true(w.now < 60 * S);
+		run(10 * MS);
+	}
+	peers_member_silent(w.peers, w.now, r->m);
+	assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
+}
+
 int
 main(void)
 {
@@ -185,6 +204,7 @@ main(void)
 	    TEST(test_a_further_punch_waits_for_an_idle_moment),
 	    TEST(test_a_tunnel_that_is_never_idle_still_gets_its_direct_path),
 	    TEST(test_a_relay_that_leaves_tcp_for_a_relay_returns),
+	    TEST(test_a_check_does_not_keep_a_relay_relayed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
