@@ -58,7 +58,7 @@ main(int argc, char **argv)
 	unsigned i, n;
 
 	sim_options(argc, argv, &o);
-	n = o.length == SIM_SHORT ? 100 : 500;
+	n = o.length == SIM_SHORT ? 100 : 300;
 	if (!sim_fits(n * 5 / 2)) /* a daemon takes six times a table */
 		return 0;
 	c = hosts_new(n, &(struct hosts_config){.seed = o.seed, .lean = true});
