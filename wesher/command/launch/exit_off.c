@@ -228,5 +228,10 @@ exit_off_chains(struct nft *n, const char *interface)
 		nft_load_addr(n, guarded[i].len, false);
 		nft_cmp(n, NFT_CMP_EQ, guarded[i].b, guarded[i].len);
 		nft_verdict(n, NFT_GOTO, "refuse");
+		/* The IPv6 address is gone, so a reset for it would name the server on the uplink. */
+		nft_rule(n, c);
+		nft_load_addr(n, guarded[i].len, true);
+		nft_cmp(n, NFT_CMP_EQ, guarded[i].b, guarded[i].len);
+		nft_verdict(n, NF_DROP, NULL);
 	}
 }
