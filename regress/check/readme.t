@@ -85,7 +85,7 @@ perl -0ne 's/\\\n//g; print "$_\n" for map { split }
 {
 	printf '%s\n' gcc make
 	sed -n '/^Build-Depends:/,/^$/s/^ \([a-z0-9-]*\),*$/\1/p' \
-	    dist/debian/control
+	    dist/debian/control | grep -v ^dh-sequence-
 } | sort >"$OUT/depends"
 check "the README installs what the Debian package is built with" \
     diff "$OUT/depends" "$OUT/packages"
