@@ -10,7 +10,7 @@
 #include "wesher/command/base/lookup.h"
 #include "wesher/command/base/process.h"
 
-#define GETENT		 "/usr/bin/getent"
+#define GETENT_PATH	 "/usr/bin/getent"
 #define GETENT_NOT_FOUND 2
 
 static bool
@@ -48,7 +48,7 @@ lookup_name(const char *name, int family, struct ipaddr *first)
 	/* getent would take a leading dash for an option. */
 	if (!is_static_program() || name[0] == '-')
 		return ask_libc(name, family, first);
-	status = process_run(ARGV(GETENT, database, name), &output);
+	status = process_run(ARGV(GETENT_PATH, database, name), &output);
 	output[strcspn(output, " \t")] = '\0';
 	if (status == 0 && ipaddr_parse(output, first) == 0)
 		return 0;
