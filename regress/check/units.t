@@ -18,6 +18,8 @@ for unit in wesher.service wesher@.service; do
 	check "$unit: the six capabilities, no more" grep -qx \
 	    'CapabilityBoundingSet=CAP_NET_ADMIN CAP_KILL CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_SETPCAP' \
 	    "$units/$unit"
+	check "$unit: no command can time out after a leave, and so cause a restart" \
+	    not grep '^ExecStop' "$units/$unit"
 	check "$unit: one process speaks, tunnels stay" sh -c '
 	    grep -qx Type=notify "$1" && grep -qx NotifyAccess=main "$1" &&
 	    grep -qx KillMode=mixed "$1" && grep -qx Restart=on-failure "$1" &&
