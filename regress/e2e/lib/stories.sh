@@ -148,6 +148,11 @@ is_quiet() {
 	done
 }
 
+# After a boot a host can already open connections while it fetches the records that it has missed.
+has_caught_up() { # NAME
+	as_root "$1" wesher status --json | jq -en 'input | all(.notes[]; .code != "default_deny")'
+}
+
 forbids() {
 	:
 }
@@ -155,6 +160,9 @@ forbids() {
 # Some problems are reported only when they have lasted for a while.
 judge_boot() {
 	works
+	for jb_host in $DEBIAN_HOSTS; do
+		check "$jb_host has the current records" wait_until 20 has_caught_up "$jb_host"
+	done
 	is_quiet
 	sleep "$QUIET_SECONDS"
 	is_quiet
