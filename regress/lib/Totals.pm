@@ -51,14 +51,20 @@ use parent -norequire, 'TAP::Formatter::File::Session';
 
 my $MOST = 40; # lines of each failed test
 
-# Each failed test with the lines behind it; of a file without one, the last.
+# Each failed test with the lines before and behind it; of a file without one, the last.
 sub result {
 	my ($self, $result) = @_;
 	my $last = $self->formatter->{last}{$self->name} //= [];
+	my $before = $self->{before} //= [];
 
 	if ($result->is_test) {
 		$self->{left} = $result->is_ok ? 0 : $MOST;
 		@$last = () if $self->{left} && !$self->{failed}++;
+		push @$last, @$before if $self->{left};
+		@$before = ();
+	} elsif (($self->{left} // 0) <= 0) {
+		push @$before, $result->raw;
+		shift @$before if @$before > $MOST;
 	}
 	push @$last, $result->raw if !$self->{failed} || $self->{left}-- > 0;
 	shift @$last if !$self->{failed} && @$last > $MOST;
