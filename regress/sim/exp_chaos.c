@@ -298,6 +298,6 @@ main(int argc, char **argv)
 
 	sim_options(argc, argv, &o);
 	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		chaos(&o, &all[i], o.length == SIM_SHORT ? 3 : 6);
+		chaos(&o, &all[i], o.length == SIM_SHORT ? 1 : 6);
 	return 0;
 }

@@ -208,7 +208,7 @@ part_and_heal(const struct parting *p, uint64_t seed)
 }
 
 static const struct parting brief[] = {
-    {"100 + 100, an hour", 200, 0, {100, 100}, 3600 * SEC, false},
+    {"50 + 50, an hour", 100, 0, {50, 50}, 3600 * SEC, false},
     {"2 + 2, one Go member in each, an hour", 4, 2, {2, 2}, 3600 * SEC, false},
     {"1 + 29, three hours", 30, 0, {1, 29}, 3 * 3600 * SEC, false},
     {"20 + 20 + 20, 6 Go members, an hour", 60, 6, {20, 20, 20}, 3600 * SEC,

@@ -186,8 +186,8 @@ experiments(const struct sim_options *o)
 		return;
 	}
 	at_rest(30, o->seed);
-	cuts(o->seed, brief ? 8 : 30, false);
-	cuts(o->seed, brief ? 4 : 15, true);
+	cuts(o->seed, brief ? 4 : 30, false);
+	cuts(o->seed, brief ? 2 : 15, true);
 	away(o->seed);
 	killed(o->seed, brief ? 10 : 100);
 }

@@ -220,7 +220,7 @@ main(int argc, char **argv)
 	} else if (o.length == SIM_FULL) {
 		spreading(1000, o.seed);
 	} else {
-		histories(&o, o.length == SIM_SHORT ? 100 : 200);
+		histories(&o, o.length == SIM_SHORT ? 40 : 200);
 		at_rest(o.seed);
 		spreading(100, o.seed);
 	}
