@@ -176,7 +176,7 @@ check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 	if (p->wanted && p->applied && tunnel_eq(&p->want, &p->have))
 		p->why = PEER_OK;
 	path_update(ps, p, &old, news);
-	saved_note_return(ps, p, news);
+	saved_note_return(ps, p);
 	update_retry(p, &old);
 	if (is_blocked(p)) {
 		ps->nblocked++;

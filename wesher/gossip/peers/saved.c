@@ -8,10 +8,13 @@
 
 #include "wesher/gossip/peers/peers_int.h"
 
-/* A returning member's handshake is under way when it announces itself. */
-#define RETURN_CHECK_DELAY    (60 * US_PER_MS)
-#define ANNOUNCE_TIMEOUT      (1 * US_PER_S)
-#define FRESH_SESSION_AGE_MAX 2 /* s */
+/*
+ * A returning member has this long to complete its own handshake. Its
+ * announcement must not shorten the wait: on a busy host WireGuard may initiate
+ * later than that, and an initiation from here would cross it.
+ */
+#define RETURN_TIMEOUT	      (1 * US_PER_S)
+#define FRESH_SESSION_AGE_MAX 3 /* s, at the end of that wait */
 
 void
 peers_restore(struct peers *ps, int64_t now, const struct member *was,
@@ -126,20 +129,16 @@ saved_take_over(struct peers *ps, struct peer *p)
 }
 
 void
-saved_note_return(struct peers *ps, struct peer *p, enum peers_news news)
+saved_note_return(struct peers *ps, struct peer *p)
 {
-	int64_t *at = &p->hs.return_check_at;
-
 	if (p->why == PEER_OK && p->want.restores && !path_is_active(p) &&
 	    tunnel_lost_session(&p->want, &p->have)) {
 		p->have.link_id = p->want.link_id;
 		p->hold.announced_leave = false;
 		handshake_cancel(p);
-		peer_schedule(ps, p, at, ps->now + ANNOUNCE_TIMEOUT);
-	}
-	if (news == PEERS_DIRECT && *at != NEVER)
 		peer_schedule(
-		    ps, p, at, earlier(*at, ps->now + RETURN_CHECK_DELAY));
+		    ps, p, &p->hs.return_check_at, ps->now + RETURN_TIMEOUT);
+	}
 }
 
 int64_t

@@ -1,5 +1,5 @@
 /* The handshakes of a host behind NAT with publicly reachable members, which
- * cannot begin them. */
+ * cannot begin them, and those with a member that returns with saved tunnels. */
 #include "regress/unit/rig/peers.h"
 
 #define MS US_PER_MS
@@ -176,7 +176,72 @@ test_an_old_member_gets_a_tunnel_when_this_host_is_open(void **state)
 	drop(m);
 }
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup_behind_nat, teardown)
+static void
+announce_link(struct member *m, uint32_t link)
+{
+	struct meta meta;
+
+	decode(m, &meta);
+	meta.link = link;
+	meta.caps |= META_RESTORES;
+	announce(m, &meta);
+	update(m, PEERS_DIRECT);
+	answer(0);
+}
+
+/* A member with an old session has just announced a new interface. */
+static struct member *
+returned_member(void)
+{
+	struct member *m = member("node2", 2, true);
+
+	announce_link(m, 1);
+	run_for(60 * US_PER_S, m, WALL, 100);
+	announce_link(m, 2);
+	assert_int_equal(w.nasked, 1);
+	return m;
+}
+
+/* On a busy host, WireGuard may initiate long after the announcement. */
+static void
+test_waits_for_a_late_initiation(void **state)
+{
+	struct member *m = returned_member();
+
+	(void)state;
+	run_for(800 * MS, m, WALL, 100);
+	run_for(US_PER_S, m, on_wall(NULL) / US_PER_S, 280);
+	assert_int_equal(w.nasked, 1);
+	drop(m);
+}
+
+static void
+test_keeps_the_session_after_a_slow_join(void **state)
+{
+	struct member *m = returned_member();
+
+	(void)state;
+	run_for(2 * US_PER_S, m, on_wall(NULL) / US_PER_S - 2, 280);
+	assert_int_equal(w.nasked, 1);
+	drop(m);
+}
+
+/* After 2 s the member may initiate again, so this host must be earlier. */
+static void
+test_begins_if_no_initiation_comes(void **state)
+{
+	struct member *m = returned_member();
+
+	(void)state;
+	run_for(1500 * MS, m, WALL, 100);
+	assert_int_equal(w.nasked, 2);
+	assert_true(is_reset(&w.asked[1]));
+	assert_false(is_passive(&w.asked[1]));
+	drop(m);
+}
+
+#define TEST(f)	     cmocka_unit_test_setup_teardown(f, setup_behind_nat, teardown)
+#define TEST_OPEN(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
 main(void)
@@ -190,6 +255,9 @@ main(void)
 	    TEST(test_no_tunnel_to_an_old_member),
 	    TEST(bind_iface_is_no_older_release),
 	    TEST(test_an_old_member_gets_a_tunnel_when_this_host_is_open),
+	    TEST_OPEN(test_waits_for_a_late_initiation),
+	    TEST_OPEN(test_keeps_the_session_after_a_slow_join),
+	    TEST_OPEN(test_begins_if_no_initiation_comes),
 	};
 
 	return cmocka_run_group_tests_name("handshake", tests, NULL, NULL);
