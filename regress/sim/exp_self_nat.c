@@ -241,7 +241,7 @@ test_fallback(void)
 	ok(carried(c, conn), "TCP carries datagrams where UDP is dropped");
 	router_config(c, r)->dead[V4] = true;
 	ok(!carried(c, conn), "but not through a dead network");
-	run_for(c, 150 * SEC);
+	run_for(c, 930 * SEC);
 	router_config(c, r)->dead[V4] = false;
 	ok(!carried(c, conn), "in which the connection ends");
 	cluster_free(c);

@@ -34,7 +34,7 @@ make_filter(uint32_t arch, const void *unused)
 	    "epoll_ctl", "recvmmsg", "recvmmsg_time64", "recvmsg", "recvfrom",
 	    "close", "munmap", "restart_syscall", "exit_group", NULL};
 	static const int tcp[] = {TCP_NODELAY, TCP_NOTSENT_LOWAT, TCP_KEEPIDLE,
-	    TCP_KEEPINTVL, TCP_USER_TIMEOUT};
+	    TCP_KEEPINTVL, TCP_KEEPCNT};
 	struct filter *f = filter_new(arch, SCMP_ACT_KILL_PROCESS);
 	size_t i;
 
@@ -69,8 +69,9 @@ fallback_confine(void)
 /* In seconds. WireGuard's keepalives come earlier, so TCP's are rarely sent. */
 #define KEEPALIVE_IDLE	   20
 #define KEEPALIVE_INTERVAL 3
-/* The kernel counts this from the first retransmission, and a recovery through a full queue is slow. */
-#define SILENCE_TIMEOUT 120
+/* TCP_USER_TIMEOUT would also end a connection that works: the kernel counts it from the start
+ * of a loss recovery, which lasts as long as the uplink is congested. */
+#define KEEPALIVE_PROBES 33
 /* The bytes that may wait in the kernel's send queue. More would only add
  * delay. */
 #define UNSENT_MAX 32768
@@ -139,7 +140,7 @@ set_options(int fd)
 	    {IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_MAX},
 	    {IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE},
 	    {IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL},
-	    {IPPROTO_TCP, TCP_USER_TIMEOUT, SILENCE_TIMEOUT * 1000},
+	    {IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES},
 	    {SOL_SOCKET, SO_KEEPALIVE, 1},
 	};
 	size_t i;
