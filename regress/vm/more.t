@@ -7,9 +7,6 @@ places=vm-more
 # shellcheck disable=SC2086
 scenarios=$(regress/lib/scenarios $places) || exit 1
 
-# Everything takes longer in there.
-export WESHER_TEST_REQUESTS=$((${WESHER_TEST_REQUESTS:-100000} / 5))
-
 # shellcheck disable=SC2086
 exec regress/vm/run -t $((${LIMIT:-600} * 2)) -m 1536 -j 4 \
     $scenarios regress/priv/start build/unit/policy/routing
