@@ -11,7 +11,7 @@
 static unsigned
 cache_slot(const struct ipaddr *a)
 {
-	return a->b[a->len - 1] % OTHER_FAMILY_SLOTS;
+	return a->len == 0 ? 0 : a->b[a->len - 1] % OTHER_FAMILY_SLOTS;
 }
 
 static const struct member *

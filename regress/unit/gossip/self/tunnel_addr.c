@@ -97,6 +97,18 @@ test_real_address_in_the_overlay(void **state)
 	assert_null(tunnel_addr_member(&w.mesh->self, &stranger));
 }
 
+/* The keyring also asks about a destination that has no route yet. Only the sanitizers
+ * notice a wrong index. */
+static void
+test_an_empty_address_has_no_member(void **state)
+{
+	const struct ipport nowhere = {.port = 7946};
+
+	(void)state;
+	go_behind_nat();
+	assert_null(tunnel_addr_member(&w.mesh->self, &nowhere));
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -107,6 +119,7 @@ main(void)
 	    TEST(test_not_to_a_bound_member),
 	    TEST(test_whose_packet_it_is),
 	    TEST(test_real_address_in_the_overlay),
+	    TEST(test_an_empty_address_has_no_member),
 	};
 
 	return cmocka_run_group_tests_name("tunnel_addr", tests, NULL, NULL);
