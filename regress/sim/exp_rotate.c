@@ -7,6 +7,9 @@
 
 #define HOUR (3600 * SEC)
 
+/* The time to simulate a change of the cluster key grows with the cube of this. */
+#define LARGE_MESH 400
+
 static bool admission; /* all experiments run without and with it */
 #define TITLE (admission ? "rotate, with admission" : "rotate")
 
@@ -15,7 +18,7 @@ mesh_of(unsigned n, uint64_t seed, unsigned *suspected)
 {
 	struct hosts_config cfg = {.seed = seed,
 	    .admission = admission,
-	    .lean = n >= 1000,
+	    .lean = n >= LARGE_MESH,
 	    .level = LOG_L_INFO,
 	    .log = hosts_count_suspicions,
 	    .arg = suspected};
@@ -182,7 +185,7 @@ experiments(const struct sim_options *o)
 	const bool brief = o->length == SIM_SHORT;
 
 	if (o->length == SIM_FULL) {
-		at_rest(1000, o->seed);
+		at_rest(LARGE_MESH, o->seed);
 		return;
 	}
 	at_rest(30, o->seed);

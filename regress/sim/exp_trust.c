@@ -15,6 +15,9 @@ struct totals {
 	unsigned leaves, invitations, second_uses, copies, end_dates;
 };
 
+/* The time to simulate a change of the cluster key grows with the cube of this. */
+#define LARGE_MESH 400
+
 static bool
 run_history(
     uint64_t seed, bool has_attacks, unsigned verbose, struct totals *sum)
@@ -96,7 +99,7 @@ static struct cluster *
 old_mesh(unsigned n, uint64_t seed)
 {
 	const struct hosts_config cfg = {
-	    .seed = seed, .admission = true, .lean = n >= 1000};
+	    .seed = seed, .admission = true, .lean = n >= LARGE_MESH};
 	struct cluster *c = hosts_new(n, &cfg);
 
 	hosts_settle(c, n);
@@ -141,7 +144,7 @@ spreading_rules(struct cluster *c)
 	    "10 s",
 	    reached != -1 && reached <= 10 * SEC &&
 		strstr(host_answer(c, 0), "\"ok\"") != NULL);
-	if (n >= 1000) /* their announcements take minutes to simulate */
+	if (n >= LARGE_MESH) /* their announcements take minutes to simulate */
 		return;
 	sim_assert(host_apply_rules(c, 1, "version 2") &&
 		   host_apply_rules(c, n - 1, "version 2 #"));
@@ -218,7 +221,7 @@ main(int argc, char **argv)
 	} else if (o.verbose > 0) {
 		histories(&o, 1);
 	} else if (o.length == SIM_FULL) {
-		spreading(1000, o.seed);
+		spreading(LARGE_MESH, o.seed);
 	} else {
 		histories(&o, o.length == SIM_SHORT ? 40 : 200);
 		at_rest(o.seed);
