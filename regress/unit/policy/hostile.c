@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "regress/unit/rig/fake_priv.h"
+#include "regress/unit/rig/instrumented.h"
 
 #include "common/log.h"
 #include "common/sys/sys.h"
@@ -269,6 +270,8 @@ rounds(void)
 {
 	const char *s = getenv("WESHER_TEST_REQUESTS");
 
+	if (is_instrumented())
+		return 20000;
 	return s == NULL ? 100000 : strtoul(s, NULL, 10);
 }
 

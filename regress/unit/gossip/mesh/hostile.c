@@ -3,6 +3,7 @@
  * datagrams into them, the log and the state file. Tests with one number in
  * their names are about one attack; see man/security.md.
  */
+#include "regress/unit/rig/instrumented.h"
 #include "regress/unit/rig/mesh.h"
 #include "wesher/shared/state/state_int.h"
 
@@ -378,6 +379,7 @@ hostile_13_tunnels(void **state)
 static void
 hostile_14_tunnels(void **state)
 {
+	const unsigned invented = is_instrumented() ? MAX_PEERS + 2000 : 100000;
 	uint8_t addr[4] = {0}, meta[META_MAX];
 	unsigned i, k;
 	char name[16];
@@ -392,7 +394,7 @@ hostile_14_tunnels(void **state)
 		good(name, (uint8_t)k);
 	}
 	ms = cpu_ms();
-	for (i = 0; i < 100000; i++) {
+	for (i = 0; i < invented; i++) {
 		snprintf(name, sizeof(name), "x%u", i);
 		memset(&m, 0, sizeof(m));
 		m.has_pubkey = m.has_ext = true;
@@ -412,9 +414,9 @@ hostile_14_tunnels(void **state)
 		assert_in_range(members(), 1, MAX_PEERS);
 	}
 	ms = cpu_ms() - ms;
-	print_message("# 100000 invented: %lld ms, %u requests, at most %u "
+	print_message("# %u invented: %lld ms, %u requests, at most %u "
 		      "open, %u lines\n",
-	    (long long)ms, w.nasked, w.most_open, w.lines);
+	    invented, (long long)ms, w.nasked, w.most_open, w.lines);
 	assert_int_equal(members(), MAX_PEERS);
 	assert_in_range(w.most_open, 1, 256);
 	/* The limit of the log goes by the real clock. */

@@ -6,6 +6,7 @@
  * outcomes.
  */
 #include "regress/unit/rig/forgery.h"
+#include "regress/unit/rig/instrumented.h"
 
 /* The target may remove a peer and add it again, with a request for each. */
 #define CHANGE (2 * US_PER_MS)
@@ -148,10 +149,14 @@ moment(enum moment m)
 {
 	int f, c;
 
-	for (f = 0; f < FORMS; f++)
+	for (f = 0; f < FORMS; f++) {
+		if (is_open((enum form)f, m))
+			continue;
+		/* An instrumented run takes the channels in turn. */
 		for (c = 0; c < CHANNELS; c++)
-			if (!is_open((enum form)f, m))
+			if (!is_instrumented() || c == (f + (int)m) % CHANNELS)
 				case_of((enum form)f, (enum channel)c, m);
+	}
 }
 
 #define MOMENT(name, m)                \

@@ -4,6 +4,7 @@
  */
 #include "regress/sim/admin.h"
 #include "regress/unit/rig/admission.h"
+#include "regress/unit/rig/instrumented.h"
 
 static void
 a_ticket_leaves_nothing_behind(void **state)
@@ -236,16 +237,12 @@ fill_records(unsigned i)
 static void
 a_full_mesh_can_remove(void **state)
 {
-	const char *preload = getenv("LD_PRELOAD");
 	struct ticket second;
 
 	(void)state;
-	/* So many signatures take a quarter of an hour under valgrind. */
-	if (preload != NULL && strstr(preload, "vgpreload") != NULL)
+	/* So many signatures would take up to a quarter of an hour. */
+	if (is_instrumented())
 		skip();
-#ifdef __SANITIZE_ADDRESS__ /* They take four minutes with this allocator. */
-	skip();
-#endif
 	joins_by_ticket(WEB);
 	run_for(c, 60 * SEC);
 	fill_records(0);

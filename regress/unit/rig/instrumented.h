@@ -1,0 +1,22 @@
+#ifndef REGRESS_UNIT_INSTRUMENTED_H
+#define REGRESS_UNIT_INSTRUMENTED_H
+
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ASan and valgrind are many times slower, and learn nothing from repetition. So the
+ * largest tests run at full size only in the plain build. */
+static inline bool
+is_instrumented(void)
+{
+#ifdef __SANITIZE_ADDRESS__
+	return true;
+#else
+	const char *preload = getenv("LD_PRELOAD");
+
+	return preload != NULL && strstr(preload, "vgpreload") != NULL;
+#endif
+}
+
+#endif
