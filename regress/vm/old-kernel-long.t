@@ -8,6 +8,7 @@ fi
 # rules/default-deny needs the table flag "owner", which this kernel lacks.
 scenarios=$(regress/lib/scenarios vm-check vm-more vm-long |
     grep -E '^-$|/(routes|rules|uplink)/' | grep -v /default-deny) || exit 1
+unset ROUNDS # as in more.t
 # shellcheck disable=SC2086
 exec regress/vm/run -k bullseye -t $((${LIMIT:-600} * 4)) -m 1536 -j 4 \
     $scenarios build/unit/policy/routing
