@@ -25,6 +25,22 @@ begin_systemd() {
 	ip link add br0 address 06:00:00:00:00:01 type bridge forward_delay 0
 	ip link set br0 up
 	mount -t cgroup2 cgroup2 $CG
+	trap finish_systemd EXIT
+}
+
+# The next scenario runs in the same VM, and may use the same names and addresses.
+finish_systemd() {
+	for fs_host in $(ip netns list | cut -d ' ' -f 1); do
+		ip netns pids "$fs_host" | xargs -r kill -9 2>/dev/null
+		ip link del "v-$fs_host" 2>/dev/null
+		ip netns del "$fs_host"
+	done
+	wait_until 30 find $CG -mindepth 1 -depth -type d -exec rmdir {} +
+	for fs_bridge in $(ip -o link show type bridge | cut -d : -f 2); do
+		ip link del "$fs_bridge"
+	done
+	umount $CG
+	rm -rf $DIR
 }
 
 plug() { # NAME ADDR/LEN [BRIDGE]

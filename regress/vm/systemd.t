@@ -1,5 +1,6 @@
 #!/bin/sh
-# The Debian package on three hosts with systemd, in one VM: see systemd.
+# The Debian package on hosts with systemd and the kernel's WireGuard. Arguments name
+# scenarios to run instead of the usual ones.
 # Two packages go in: the one of `make deb` (or $WESHER_TEST_DEB), and the same
 # with a greater version. One that regress/check/package.t has just made of the
 # same sources is taken as it is. The stories also get the package of the last release
@@ -78,8 +79,11 @@ fi
     cpio -0 -o -H newc -R 0:0 --quiet) >"$tmp/deb.cpio"
 cat "$root/root.cpio" "$tmp/deb.cpio" >"$tmp/add.cpio"
 
-stories='' each=1800 all=2400
-[ "${LENGTH:-}" != long ] || stories=regress/vm/stories each=3000 all=4800
-[ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/options - regress/vm/boot \
-    ${stories:+- "$stories" - regress/vm/cluster}
+if [ $# -eq 0 ]; then
+	set -- regress/vm/apparmor regress/vm/boot
+	[ "${LENGTH:-}" != long ] ||
+	    set -- "$@" regress/vm/systemd regress/vm/options regress/vm/stories regress/vm/cluster
+fi
+each=1800 all=2400
+[ "${LENGTH:-}" != long ] || each=3000 all=4800
 LIMIT=$each regress/vm/run -a "$tmp/add.cpio" -m 2048 -t $all "$@"
