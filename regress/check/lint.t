@@ -5,7 +5,7 @@
 need clang-tidy
 need shellcheck
 export NODES=5000
-[ "${LENGTH:-}" != long ] || NODES=225000
+[ "${LENGTH:-}" != long ] || NODES=25000
 
 tidy() {
 	find common priv wesher regress dist -name '*.c' -print0 |

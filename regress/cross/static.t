@@ -52,7 +52,7 @@ scenarios="priv/child-processes doctor/what-programs-get"
 if [ "${LENGTH:-}" = long ]; then
 	scenarios="$scenarios dns/phone docs/quickstart names/hosts-file nat/no-udp nat/relay
 	    rules/signed trust/invite"
-	sh regress/lib/deps gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf >&2
+	sh regress/lib/deps gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf qemu-user >&2
 	check_build arm64 qemu-aarch64
 	check_build armhf qemu-arm
 	check "a build in a different place gives the same bytes" builds_the_same_elsewhere

@@ -10,7 +10,10 @@ if ! has_kernel_wireguard; then
 	export WESHER_TEST_USERSPACE=1
 fi
 [ "${LENGTH:-}" = long ] && [ -z "$GIVEN_RELEASE" ] || RELEASES=$LAST_RELEASE
-scenarios=$(regress/lib/scenarios upgrade) || exit 1
+places=upgrade
+[ "${LENGTH:-}" != long ] || places="upgrade upgrade-long"
+# shellcheck disable=SC2086
+scenarios=$(regress/lib/scenarios $places) || exit 1
 {
 	for release in $RELEASES; do
 		echo "@@ begin $release"
