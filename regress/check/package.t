@@ -27,19 +27,16 @@ check "lintian has no error and no warning" lint error,warning "$deb"
 dpkg-deb -x "$deb" "$OUT/x"
 [ -e "$OUT/x/lib" ] || ln -s usr/lib "$OUT/x/lib"
 check_contents Debian "$OUT/x" usr/libexec lib/systemd/system/wesher.service
-for f in etc/default/wesher lib/systemd/system/wesher@.service \
+for f in usr/share/wesher/default lib/systemd/system/wesher@.service \
     usr/lib/sysusers.d/wesher.conf usr/lib/tmpfiles.d/wesher.conf; do
 	check "$f is there" test -s "$OUT/x/$f"
 done
-check "options are the administrator's" sh -c \
-    'dpkg-deb --ctrl-tarfile "$1" | tar -xO ./conffiles |
-    grep -qx /etc/default/wesher' sh "$deb"
 users_come_first() {
 	dpkg-deb --ctrl-tarfile "$deb" | tar -xO ./postinst |
 	    sed '/deb-systemd-invoke restart/,$d' | grep -q '^[^#]*systemd-sysusers'
 }
 check "an upgrade creates the users before the restart" users_come_first
-check "no option is set" not grep -v '^#' "$OUT/x/etc/default/wesher"
+check "no option is set" not grep -v '^#' "$OUT/x/usr/share/wesher/default"
 
 dpkg-deb -e "$deb" "$OUT/control"
 check "an upgrade names the daemons that it does not restart" \

@@ -200,10 +200,6 @@ folders() {
 }
 check "folders are understood" folders
 
-# If the package changes a file that the administrator has edited, dpkg stops and asks.
-check "/etc/default/wesher is that of the last release" \
-    test "$(cksum <dist/default)" = "3725789926 967"
-
 # The other supervisors', and AppArmor's.
 for dir in openrc runit apparmor; do
 	check "$dir: nothing is left open" not grep -rq '@[A-Z]*@' \
