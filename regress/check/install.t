@@ -29,23 +29,22 @@ follows_version() {
 	"$MAKE" -n -W Makefile all | grep -q 'cli/command_table.c$'
 }
 check "a tree that was built before an update prints the new version" follows_version
-# The pages are there, beside each other, with what they link to.
+# The pages are there, with what they link to.
 doc=$root/usr/share/doc/wesher
-for page in README.md man/*.md; do
-	name=${page##*/}
-	[ "$page" != man/README.md ] || name=index.md
+for page in README.md man/*.md man/internals/*.md; do
+	name=$(echo "$page" | sed 's|/README|/index|; s|^man/||')
 	check "$page is there" [ "$(head -n 1 "$doc/$name")" = "$(head -n 1 "$page")" ]
 done
-if [ -e man/README.md ]; then
-	check "the README links to the index" grep -qF '](index.md' "$doc/README.md"
-	check "and the index back" grep -qF '](README.md' "$doc/index.md"
-fi
-dead_link() {
-	grep -ohE '\]\([^)#]+' "$doc"/*.md | sed 's/^](//; /^http/d' | sort -u |
-	    (cd "$doc" && xargs ls -d) >"$OUT/links" || return 0
-	! [ -s "$OUT/links" ] || grep / "$OUT/links"
+check "the README links to the index" grep -qF '](index.md' "$doc/README.md"
+check "and the index back" grep -qF '](README.md' "$doc/index.md"
+check "the index of the internals links to the operators' index" \
+    grep -qF '](../index.md' "$doc/internals/index.md"
+has_link_targets() { # DIRECTORY
+	grep -ohE '\]\([^)#]+' "$1"/*.md | sed 's/^](//; /^http/d' | sort -u |
+	    (cd "$1" && xargs ls -d)
 }
-check "their links lead somewhere" not dead_link
+check "the guides' links lead somewhere" has_link_targets "$doc"
+check "so do those of the internals" has_link_targets "$doc/internals"
 unit=$root/usr/lib/systemd/system/wesher.service
 check "the unit names the installed program" grep -q '^ExecStart=/usr/sbin/wesher' \
     "$unit"
@@ -69,7 +68,7 @@ check "Go wesher's state does not move" \
     grep -qF /var/lib/wesher/state.json "$moved/share/man/man8/wesher.8"
 check "the backup has the new paths" grep -qF \
     ' opt/conf/wesher opt/conf/default/wesher etc/state etc/state-priv' \
-    "$moved/share/doc/wesher/operations.md"
+    "$moved/share/doc/wesher/backup.md"
 for line in 'RequiresMountsFor=/etc/state /etc/state-priv /opt/conf /opt/sockets' \
     'ReadWritePaths=/etc -/opt/conf/wesher -/etc/state -/etc/state-priv' \
     ReadWritePaths=-/opt/sockets/wesher Environment=RUNTIME_DIRECTORY=/opt/sockets/wesher \
