@@ -488,6 +488,101 @@ http_requests(void)
 		     "chunked\r\n\r\n0\r\n");
 }
 
+static void
+iptables_listings(void)
+{
+	TEXT("firewall",
+	    "S-P INPUT DROP\n-N guard\n"
+	    "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n"
+	    "-A INPUT -p tcp -m tcp ! --tcp-flags FIN,SYN,RST,ACK SYN -j "
+	    "guard\n"
+	    "-A INPUT -i wg+ -m comment --comment wesher -j ACCEPT\n"
+	    "-A guard -m set ! --match-set allowed src -j REJECT\n"
+	    "-A guard -m recent --update --hitcount 4 --name ssh -j RETURN\n"
+	    "-A FORWARD -s 10.0.0.0/24 ! -d 192.168.75.7 -g guard\n");
+	TEXT("firewall",
+	    "4# saved\n*raw\n:PREROUTING ACCEPT [0:0]\n"
+	    "-A PREROUTING -p udp -m multiport --dports 53,7000:8000 -j "
+	    "NOTRACK\n"
+	    "-A OUTPUT -m iprange --dst-range 10.0.0.1-10.0.0.9 "
+	    "-j MARK --set-xmark 0x1/0xff\nCOMMIT\n"
+	    "*filter\n:INPUT DROP [1:2]\n"
+	    "[3:4] -A OUTPUT -m mark --mark 1/1 -j LOG --log-prefix \"a \\\" "
+	    "b\"\n"
+	    "-4 -I INPUT 1 -m addrtype --dst-type LOCAL -j ACCEPT\nCOMMIT\n");
+	TEXT("firewall",
+	    "6*filter\n-A INPUT -s 2000::/3 -p udp --sport 1024: -j DROP\n"
+	    "-A INPUT -m set --match-set ports dst,src -j NFQUEUE\nCOMMIT\n");
+}
+
+/* Single quotes stand for JSON's double quotes. */
+static void
+nftables_rule(const char *statements)
+{
+	char *c, *listing;
+	const int len = asprintf(&listing,
+	    "n{'nftables':[{'chain':{'family':'inet','name':'in',"
+	    "'type':'filter','hook':'input','prio':0,'policy':'drop'}},"
+	    "{'chain':{'name':'sub'}},"
+	    "{'set':{'name':'s','elem':[{'elem':{'val':'10.0.0.1'}}]}},"
+	    "{'rule':{'chain':'in','handle':2,'comment':'wesher',"
+	    "'expr':[%s]}}]}%caccept comment 'wesher' # handle 2\n",
+	    statements, '\0');
+
+	must(len != -1);
+	for (c = listing; c < listing + len; c++)
+		if (*c == '\'')
+			*c = '"';
+	text("firewall", listing, (size_t)len);
+	free(listing);
+}
+
+static void
+nftables_listings(void)
+{
+	nftables_rule("{'match':{'op':'!=','left':{'payload':{'protocol':'ip',"
+		      "'field':'saddr'}},'right':'@s'}},{'accept':null}");
+	nftables_rule("{'match':{'op':'==','left':{'payload':{'protocol':'ip',"
+		      "'field':'daddr'}},'right':{'set':[{'prefix':{'addr':"
+		      "'10.0.0.0','len':8}}]}}},{'reject':{'type':'icmp'}}");
+	nftables_rule("{'match':{'op':'<=','left':{'payload':{'protocol':'tcp',"
+		      "'field':'dport'}},'right':{'range':[1,8000]}}},"
+		      "{'limit':{'inv':true}},{'goto':{'target':'sub'}}");
+	nftables_rule("{'match':{'op':'in','left':{'&':[{'payload':{'protocol':"
+		      "'tcp','field':'flags'}},{'|':['syn','ack']}]},"
+		      "'right':['syn']}},{'log':null},{'return':null}");
+	nftables_rule("{'vmap':{'key':{'ct':{'key':'state'}},'data':{'set':["
+		      "['new',{'jump':{'target':'sub'}}],"
+		      "['invalid',{'drop':null}]]}}}");
+	nftables_rule("{'match':{'op':'==','left':{'concat':[{'meta':{'key':"
+		      "'iifname'}},{'meta':{'key':'l4proto'}}]},'right':{'set':"
+		      "[{'concat':['wg*','udp']}]}}},{'notrack':null}");
+	nftables_rule(
+	    "{'match':{'op':'==','left':{'fib':{'result':'oif'}},"
+	    "'right':false}},{'mangle':{'key':{'meta':{'key':'mark'}},"
+	    "'value':{'|':[{'ct':{'key':'mark'}},4]}}},"
+	    "{'set':{'stmt':[{'meter':{'stmt':{'ct count':{}}}}]}}");
+}
+
+static void
+firewalls(void)
+{
+	iptables_listings();
+	nftables_listings();
+	TEXT("firewall", "uAdded user rules:\nufw limit 22/tcp\n"
+			 "ufw allow in on wgoverlay comment 'wesher'\n"
+			 "ufw deny log from 10.0.0.9 to any app 'Nginx Full'\n"
+			 "ufw route allow in on wgoverlay out on eth0 "
+			 "to 192.168.75.0/24 port 80,443 proto tcp\n");
+	TEXT("firewall",
+	    "fpublic (active)\n  target: default\n  interfaces: eth0\n"
+	    "  ports: 7946/tcp 7946/udp\n  forward: yes\n  forward-ports: \n"
+	    "\tport=80:proto=tcp:toport=8080:toaddr=\n  rich rules: \n"
+	    "\trule family=\"ipv4\" source NOT ipset=\"a\" port port=\"22\" "
+	    "protocol=\"tcp\" log prefix=\"a\"b\" drop\n\ndrop\n  target: "
+	    "DROP\n");
+}
+
 /* A list with the harness's key, its signature, a refusal, and answers of a wrong length. */
 static void
 agent_answers(void)
@@ -541,6 +636,7 @@ main(int argc, char **argv)
 	texts();
 	http_requests();
 	agent_answers();
+	firewalls();
 	TEXT("direct_lookup", "\0\0\x81\x80\0\1\0\1\0\0\0\0\1h\0\0\1\0\1"
 			      "\xc0\x0c\0\1\0\1\0\0\0\0\0\4\xc0\0\2\1");
 	netlinks();
