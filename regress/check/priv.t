@@ -1,6 +1,6 @@
 #!/bin/sh
 # What runs with privileges: how much of it, and with which libraries. It prints the
-# figures of man/security.md. Blank lines and comments are not counted.
+# figures of man/internals/threats.md. Blank lines and comments are not counted.
 . "$(dirname "$0")/lib.sh"
 need readelf
 priv=$O/wesher-priv hosts=$O/wesher-hosts
@@ -29,11 +29,11 @@ sed "s|\(.*\)\.c|$O/obj/\1.o|" "$OUT/wesher" | xargs nm -gPA | perl -ne '
 	}
     }' >"$OUT/start"
 
-# The row of man/security.md whose first cell begins with LABEL ends with the figure.
+# The row of man/internals/threats.md whose first cell begins with LABEL ends with the figure.
 page_agrees() { # LIST LABEL
 	n=$(lines_of_code <"$OUT/$1")
-	said=$(sed -n "s/^| $2.* \([0-9,]*\) |\$/\1/p" man/security.md | tr -d ,)
-	echo "$1: $n lines in $(wc -l <"$OUT/$1") files; security.md says ${said:-nothing}"
+	said=$(sed -n "s/^| $2.* \([0-9,]*\) |\$/\1/p" man/internals/threats.md | tr -d ,)
+	echo "$1: $n lines in $(wc -l <"$OUT/$1") files; threats.md says ${said:-nothing}"
 	[ $((${said:-0} * 100)) -ge $((n * 97)) ] && [ $((said * 100)) -le $((n * 103)) ]
 }
 for list in start $programs; do
@@ -42,7 +42,7 @@ for list in start $programs; do
 	wesher) label='`wesher`, all commands' ;;
 	*) label="\`$list\`" ;;
 	esac
-	check "security.md has the lines of $list within 3 %" page_agrees "$list" "$label"
+	check "threats.md has the lines of $list within 3 %" page_agrees "$list" "$label"
 	sed 's/^/# /' "$OUT/log"
 done
 

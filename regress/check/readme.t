@@ -1,9 +1,9 @@
 #!/bin/sh
-# README.md and man/*.md agree with the tree: a scenario runs each block below
+# README.md and the pages in man/ agree with the tree: a scenario runs each block below
 # "<!-- run: NAME -->", links and paths lead somewhere, and lists are complete.
 . "$(dirname "$0")/lib.sh"
 unset MAKEFLAGS MFLAGS MAKELEVEL
-pages="README.md $(ls man/*.md 2>/dev/null)"
+pages="README.md $(ls man/*.md man/internals/*.md)"
 
 # shellcheck disable=SC2086
 sed -n 's/^<!-- run: \([^ ]*\) -->$/\1/p' $pages | sort >"$OUT/blocks"
@@ -55,10 +55,34 @@ while read -r file; do
 	check "$file is there" ls -d $file
 done <"$OUT/files"
 
-# The tests in the tables of man/security.md: unit/NAME is regress/unit/NAME.c.
-grep -ohE '`(unit|e2e|interop|fuzz)/[a-z0-9_/-]+`' man/security.md | tr -d '`' |
+# Messages, manual pages and installed files name a guide by its file, and sometimes a section
+# as in: see "Docker alone" in firewalls.md. A C string can continue on the next line.
+find wesher priv common dist man -type f ! -name "*.md" -exec perl -0ne '
+	s/"\s+"//g;
+	s/\\"/"/g;
+	print "$2 $1\n" while m{(?:"([A-Z][^"\n]*)" in )?\b((?:internals/)?[a-z-]+\.md)\b}g;
+	' {} + | sort -u >"$OUT/named"
+check "a message names a section" grep -qx 'firewalls.md Docker alone' "$OUT/named"
+has_section() { # PAGE [HEADING]
+	grep -qE "^#+ ${2:-.*}\$" "man/$1"
+}
+while read -r page heading; do
+	check "the named guide exists: $page $heading" has_section "$page" "$heading"
+done <"$OUT/named"
+
+# Nothing follows the section in which a guide verifies its result.
+goes_on() { # PAGE
+	sed '1,/^## Verifying the result$/d' "$1" | grep '^##* '
+}
+grep -l '^## Verifying the result$' man/*.md >"$OUT/guides"
+while read -r page; do
+	check "$page ends with the verification" not goes_on "$page"
+done <"$OUT/guides"
+
+# The tests in the tables of man/internals/threats.md: unit/NAME is regress/unit/NAME.c.
+grep -ohE '`(unit|e2e|interop|fuzz)/[a-z0-9_/-]+`' man/internals/threats.md | tr -d '`' |
     sort -u >"$OUT/tests"
-check "security.md names its tests" [ "$(wc -l <"$OUT/tests")" -ge 20 ]
+check "threats.md names its tests" [ "$(wc -l <"$OUT/tests")" -ge 20 ]
 while read -r test; do
 	check "$test is a test" sh -c '[ -e "$1" ] || [ -e "$1.c" ]' sh \
 	    "regress/$test"
@@ -71,11 +95,11 @@ check "troubleshooting.md explains each" diff "$OUT/codes" "$OUT/explained"
 
 # What a compromised gossip process can ask for: every request of the boundary.
 sed -n '/^### A compromised gossip process/,/^### /s/^| \([A-Z_, ]*\) |.*/\1/p' \
-    man/security.md | tr -s ', ' '\n\n' | sort >"$OUT/said"
+    man/internals/threats.md | tr -s ', ' '\n\n' | sort >"$OUT/said"
 sed -n '/^	R(HELLO,/q; s/^	R(\([A-Z_]*\), .*/\1/p' common/boundary/policy_msg.h |
     sort >"$OUT/requests"
 check "the boundary has requests" test -s "$OUT/requests"
-check "security.md lists them" diff "$OUT/requests" "$OUT/said"
+check "threats.md lists them" diff "$OUT/requests" "$OUT/said"
 
 # ---- what no other test runs
 

@@ -3,7 +3,7 @@
  * others' overlay addresses in every form and reports them suspect, failed and
  * left, while some processes restart. Every quarter of a second the experiment
  * checks which host each kernel would send a member's traffic to.
- * man/security.md has the outcomes.
+ * man/internals/threats.md has the outcomes.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
  * A thief has the administrator's key, and signs with extreme numbers. The administrator then
- * does what man/admission.md says, and knows only what the commands show. Hosts go down and the
+ * does what man/recovery.md says, and knows only what the commands show. Hosts go down and the
  * network is cut at any point of this.
  */
 #include <string.h>

@@ -8,7 +8,7 @@
 # end stands for the rest of a line. A command that shows nothing has to end
 # with 0. The commands read the file $INPUT, if that is set. The last invitation
 # that one has printed is in $DIR/printed.
-: "${PAGE:=$TOP/man/firewalls.md}"
+: "${PAGE:=$TOP/man/firewall-rules.md}"
 
 # "HOST COMMAND" for a line behind a prompt, "> LINE" for what it shows.
 block_lines() { # NAME

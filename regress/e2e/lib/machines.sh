@@ -147,7 +147,7 @@ disk_frees() { # NAME
 	on "$1" rm -f /run/disk/filler
 }
 
-backs_up() { # NAME, as operations.md says
+backs_up() { # NAME, as backup.md says
 	on "$1" tar -C / --ignore-failed-read -czf "$DIR/$1.tgz" \
 	    etc/wesher etc/default/wesher var/lib/wesher var/lib/wesher-priv 2>"$DIR/err"
 }

@@ -1,5 +1,5 @@
 # One host in each forwarding role, with access rules, behind the firewall rules of
-# man/firewalls.md; sourced behind lib.sh.
+# man/firewall-rules.md; sourced behind lib.sh.
 #
 #     nas (192.168.75.10) -- ROUTER (.1)      office (.2) -- pc (192.168.76.10)
 #     phone (.3), a device of ROUTER          web (192.0.2.80)

@@ -5,7 +5,7 @@
 EVENTS="kill restart reboot upgrade move move expel rotate rules set list
     flush_routes flush_protection flush_tables"
 FAULTS="none none none none power daemon cable partition disk"
-EVENT_TIME=30 OUTAGE_TIME=90 # the seconds that operations.md gives for a recovery
+EVENT_TIME=30 OUTAGE_TIME=90 # the seconds that limits.md gives for a recovery
 VERSION=0
 
 # Sets PICK. The generator is that of POSIX's example of rand().

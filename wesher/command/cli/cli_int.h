@@ -73,7 +73,7 @@ const char *interface_option(const char *interface);
 
 /* new_mesh.c: the part of `wesher up` for --new-mesh. The checks return 0 or -1. */
 
-#define RECOVERY_STEPS "\"If you have only the key\" in first-server.md"
+#define RECOVERY_STEPS "\"If you have only the key\" in recovery.md"
 
 /* After change_read(), find out whether the command only repeats an earlier one. Otherwise set
  * ch->options.new_mesh, and give the next start a cluster key. */

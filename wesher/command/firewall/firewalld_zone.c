@@ -162,7 +162,7 @@ update_forwarding(const struct firewalld *f, const char *zone)
 	else if (r->nadvertised > 0 || r->is_exit_node || !section->forwards)
 		plan_defer(p,
 		    "your zone %s has no policy for what this host forwards: "
-		    "add one as firewalls.md says",
+		    "add one as firewall-rules.md says",
 		    zone);
 }
 

@@ -73,7 +73,7 @@ check_by_netlink(struct plan *p)
 	if (p->has_unread_table)
 		plan_defer(p, "a firewall is active, but its rules cannot be "
 			      "read: install nft, or add the rules by hand, as "
-			      "firewalls.md says");
+			      "firewall-rules.md says");
 }
 
 static void

@@ -48,7 +48,7 @@ invitation_fill(const struct conf *c, const struct snapshot *r,
 		    "cannot invite: no member is known that a new host can "
 		    "reach; see `wesher status`, or name one with --join; if "
 		    "none is left, see \"Expelling the last server\" in "
-		    "first-server.md");
+		    "recovery.md");
 	memcpy(t->mesh, r->mesh, MESH_ID_LEN);
 	if (value_overlay(r->overlay, &t->overlay) == -1)
 		t->overlay.ip.len = 0;

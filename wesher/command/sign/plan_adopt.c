@@ -36,7 +36,7 @@ add_copy(struct signing_plan *p, const struct record *r)
 	return ERROR(-1,
 	    "a record has the highest possible number, as after a theft of the "
 	    "key: see \"If a thief has taken the mesh over\" in "
-	    "admission.md");
+	    "recovery.md");
 }
 
 int

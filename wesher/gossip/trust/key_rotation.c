@@ -476,7 +476,7 @@ may_rotate(const struct trust *trust, bool urgent, char *reply, size_t len)
 			return REFUSE(reply, len,
 			    "%s has Go wesher or early 0.1.0: upgrade it "
 			    "there, or change the key by restarts "
-			    "(man/operations.md); --now leaves it behind",
+			    "(changing-keys.md); --now leaves it behind",
 			    mb->name);
 		if (!urgent && member_lacks_current_key(trust, mb))
 			return REFUSE(reply, len,

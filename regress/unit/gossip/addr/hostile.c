@@ -2,7 +2,7 @@
  * A hostile member tries to make a host change its overlay address again and
  * again, or have none. The victim is a whole daemon, and the test reads the
  * address in its kernel. The tests hold the remaining effect within the bounds
- * of man/security.md.
+ * of man/internals/threats.md.
  */
 #include <limits.h>
 

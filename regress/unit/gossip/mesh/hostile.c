@@ -1,7 +1,7 @@
 /*
  * A hostile member sends to one mesh. The tests look at the tunnels, the first
  * datagrams into them, the log and the state file. Tests with one number in
- * their names are about one attack; see man/security.md.
+ * their names are about one attack; see man/internals/threats.md.
  */
 #include "regress/unit/rig/instrumented.h"
 #include "regress/unit/rig/mesh.h"

@@ -3,7 +3,7 @@
  * real sockets on loopback have the production membership code behind them. A
  * stranger gets no byte back, malformed input has no effect, and memory use
  * does not grow. Tests with one number in their names are about one attack; see
- * man/security.md.
+ * man/internals/threats.md.
  */
 #include "regress/unit/rig/swim.h"
 

@@ -2,7 +2,7 @@
  * A hostile member wants the traffic of another one and claims its overlay
  * address. It uses every trick with names, attempts, formats, flags and the
  * order of messages. The target is a whole daemon with wesher-policy's policy;
- * after every event the test checks its kernel's peers. man/security.md has the
+ * after every event the test checks its kernel's peers. man/internals/threats.md has the
  * outcomes.
  */
 #include "regress/unit/rig/forgery.h"

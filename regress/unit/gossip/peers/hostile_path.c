@@ -1,7 +1,7 @@
 /*
  * A holder of the cluster key forges metadata and path messages. An address that
  * is merely named gets few packets, and a tunnel that works stays as it is. See
- * man/security.md.
+ * man/internals/threats.md.
  */
 #include "regress/unit/rig/paths.h"
 

@@ -1,6 +1,6 @@
 /*
  * A hostile member, which holds the cluster key, against the production
- * membership code. Each test is one attack; see man/security.md. Its packets
+ * membership code. Each test is one attack; see man/internals/threats.md. Its packets
  * and states are written by hand. They come from its own address, an invented
  * one, or another member's, because the source of a datagram can be forged.
  */
