@@ -26,10 +26,7 @@ check "and to a guide" grep -qF 'href="settings.html"' "$site/man/wesher.8.html"
 check "a guide links to a manual page that it names" \
     grep -qF 'href="../wesher-protocol.7.html"' "$site/man/internals/development.html"
 check "a warning stands out" grep -qF '<p class="warning">' "$site/man/tutorial.html"
-plain_warning() {
-	grep -r --include="*.html" 'Warning:' "$site" | grep -vF '<p class="warning">'
-}
-check "no warning is hidden in a paragraph" not plain_warning
+check "no warning is hidden in a paragraph" not grep -rE --include="*.html" 'Warning:( |$)' "$site"
 check "no table or link is left as Markdown" not grep -rE '\|---|\]\([a-z]' --include="*.html" "$site"
 
 for link in absent.html 'man/nat.html#absent'; do
