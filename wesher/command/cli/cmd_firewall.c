@@ -60,7 +60,8 @@ advise_firewall(const struct change *ch, enum change_result result)
 		log_warnx("this host's firewall may still allow %s: update it "
 			  "with `wesher firewall --apply%s`",
 		    change.ended, option);
-	else if (change.needs_more || (is_new && needs_rules))
+	else if ((change.needs_more || (is_new && needs_rules)) &&
+		 !firewall_lets_mesh_pass(&ch->conf))
 		log_warnx("this host has a firewall: let the mesh pass with "
 			  "`wesher firewall --apply%s`",
 		    option);

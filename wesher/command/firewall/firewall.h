@@ -61,5 +61,7 @@ struct firewall_audit {
 
 /* Read the firewalls for the doctor, and print nothing. */
 struct firewall_audit firewall_audit(const struct conf *c);
+/* Do the loaded rules let pass all that these settings need? False if that is not known. */
+bool firewall_lets_mesh_pass(const struct conf *c);
 
 #endif

@@ -195,6 +195,7 @@ void judge_obstacles(struct plan *p);
 /* After the changes, name each rule that still stops needed packets. */
 void judge_result(struct plan *p);
 void judge_for_doctor(struct plan *p);
+bool judge_all_pass(const struct plan *p);
 
 /* binding.c */
 

@@ -264,3 +264,18 @@ judge_for_doctor(struct plan *p)
 					       j.outcome == OUTCOME_BLOCKED;
 	}
 }
+
+bool
+judge_all_pass(const struct plan *p)
+{
+	const struct need *n;
+	uint8_t addrlen;
+
+	NEED_FOREACH (n, &p->needs)
+		FAMILY_FOREACH (addrlen)
+			if (uses_family(p, n, addrlen) &&
+			    judge_path(p, n, addrlen, false).outcome !=
+				OUTCOME_PASSES)
+				return false;
+	return true;
+}

@@ -166,3 +166,19 @@ firewall_audit(const struct conf *c)
 	json_decref(p.ipsets);
 	return p.audit;
 }
+
+bool
+firewall_lets_mesh_pass(const struct conf *c)
+{
+	struct plan p;
+	bool passes;
+
+	begin(&p, FIREWALL_AUDIT, c);
+	if (check_host(&p) != NULL)
+		return false;
+	load_rules(&p);
+	passes = p.result == FIREWALL_DONE && !p.has_unread_table &&
+		 judge_all_pass(&p);
+	json_decref(p.ipsets);
+	return passes;
+}
