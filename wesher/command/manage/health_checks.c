@@ -123,8 +123,9 @@ check_exit_nodes(const json_t *status, const void *arg)
 		    json_object_get(status, "routes"), name);
 	}
 	if (error == NULL && !is_offered)
-		error = "it is offline, or no exit node; turn forwarding on "
-			"there, and run `wesher set --advertise-exit-node`";
+		error = "it is offline, has no tunnel to this host, or is no "
+			"exit node; see `wesher status`, or turn forwarding on "
+			"there and run `wesher set --advertise-exit-node`";
 	return error == NULL ? NULL
 			     : pool_printf("--exit-node %s: %s", list, error);
 }

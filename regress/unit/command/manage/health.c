@@ -40,7 +40,8 @@ test_exit_nodes(void **state)
 	refused("did you mean vps?", "wesher set --exit-node vsp");
 	refused("waiting for the exit node's offer",
 	    "wesher set -d --exit-node desk");
-	refused("or no exit node", "wesher set --exit-node desk");
+	refused("has no tunnel to this host, or is no exit node",
+	    "wesher set --exit-node desk");
 	works("wesher set --exit-node desk,vps");
 	works("wesher set --exit-node=");
 	stand_in->is_silent = true;
