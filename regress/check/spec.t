@@ -29,7 +29,7 @@ for f in wesher.spec APKBUILD PKGBUILD; do
 	    'https://example.org/w|The owner <owner@example.org>' "$OUT/named/spec/$f" |
 	    sort -u | wc -l)" = 2
 done
-check "rpm's changelog has the release notes" grep -q '^- Security faults' "$spec/wesher.spec"
+check "rpm's changelog has the release notes" grep -q '^- Security fixes' "$spec/wesher.spec"
 for f in wesher.spec PKGBUILD; do
 	check "$f suggests qrencode, for wesher device add" grep -q qrencode "$spec/$f"
 done
