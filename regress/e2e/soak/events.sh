@@ -140,7 +140,12 @@ event_rebuild() {
 
 event_rotate() { # NAME
 	WHAT="$1 replaces the cluster key"
-	at "$1" key --rotate >>"$DIR/commands.log" 2>&1 || [ "$FAULT" != none ]
+	at "$1" key --rotate >>"$DIR/commands.log" 2>&1 && return
+	[ "$FAULT" = none ] || return 0
+	# A long run fills the list of former keys, and the refusal advises --now.
+	tail -n 1 "$DIR/commands.log" | grep -q "former keys are still accepted" || return
+	WHAT="$WHAT with --now"
+	at "$1" key --rotate --now >>"$DIR/commands.log" 2>&1
 }
 
 event_rules() { # NAME
