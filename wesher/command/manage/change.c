@@ -149,6 +149,18 @@ check_not_overridden(const struct change *ch, enum opt_id id, const char *value)
 	    ch->edits_lists ? "edit" : "remove");
 }
 
+/* Returns the item of --domain that has no nameserver, or NULL. */
+static const char *
+members_domain(const char *list)
+{
+	const char *item;
+
+	while ((item = list_next(&list)) != NULL)
+		if (strchr(item, '=') == NULL)
+			break;
+	return item;
+}
+
 /* Somebody who follows a second recipe expects the routes of the first to stay. */
 static void
 warn_of_dropped_routes(const struct sources *s, const struct settings *edits)
@@ -162,6 +174,10 @@ warn_of_dropped_routes(const struct sources *s, const struct settings *edits)
 		const char *dropped = list_without(
 		    sources_given(s, lists[i]), value);
 
+		/* The members have only one domain, so the former one cannot be put back. */
+		if (lists[i] == O_DOMAIN && members_domain(value) != NULL)
+			dropped = list_without(
+			    dropped, members_domain(dropped));
 		if (!value_eq(value, "") && dropped[0] != '\0')
 			log_warnx("--%s replaces the whole list; to keep %s, "
 				  "put it back with `wesher set --add`",

@@ -63,6 +63,19 @@ test_a_value_replaces_what_it_excludes(void **state)
 	    "wesher set --accept-routes 192.168.76.0/24");
 }
 
+/* The members have one domain, so `set --add` would refuse the former one. */
+static void
+test_only_what_can_be_added_is_offered_back(void **state)
+{
+	(void)state;
+	begin_host();
+	works("wesher set --domain old.example,office.example=192.0.2.53");
+	answers(0, "to keep office.example=192.0.2.53,",
+	    "wesher set --domain new.example");
+	answers(0, "to keep new.example,",
+	    "wesher set --domain office.example=192.0.2.53");
+}
+
 static void
 test_a_foreground_daemon_belongs_to_its_terminal(void **state)
 {
@@ -229,6 +242,7 @@ main(void)
 	    T(test_down_keeps_flags_and_leave_does_not),
 	    T(test_only_a_change_restarts),
 	    T(test_a_value_replaces_what_it_excludes),
+	    T(test_only_what_can_be_added_is_offered_back),
 	    T(test_a_foreground_daemon_belongs_to_its_terminal),
 	    T(test_a_member_keeps_what_could_cut_it_off),
 	    T(test_a_host_that_never_joined_may_begin_anew),
