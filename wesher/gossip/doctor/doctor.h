@@ -64,8 +64,9 @@ void questions_tick(struct questions *qs, int64_t now);
 
 /* answer.c */
 
-/* This bit among the problems of an answer has no code: PEERS_CAUSE_AVOIDED holds for the asker. */
-#define ANSWER_AVOIDS_ASKER (1U << 31)
+/* These bits among the problems of an answer have no code. */
+#define ANSWER_AVOIDS_ASKER  (1U << 31) /* PEERS_CAUSE_AVOIDED */
+#define ANSWER_REFUSES_ASKER (1U << 30) /* The asker gets no tunnel. */
 
 bool answer_has_problem(const struct doctor_answer *a, enum problem_code code);
 int64_t questions_deadline(const struct questions *qs);
@@ -140,6 +141,7 @@ struct evidence {
 	/* The member does not list or trust this host. */
 	bool is_unknown_there;
 	bool is_avoided_there; /* by the member's --avoid-net */
+	bool is_refused_there; /* The member gives this host no tunnel. */
 	/* This host's overlay address lies in a local network of the member. */
 	bool overlaps_there;
 	/* How many bytes WireGuard has received meanwhile, here and there. */

@@ -344,7 +344,8 @@ deliver_verdicts(struct probe_runs *all, const struct probe_run *r)
 			continue;
 		if (t->evidence.rounds_heard > 0)
 			peers_note_answer(mb, t->evidence.heard_at);
-		peers_note_refusal(mb, t->evidence.overlaps_there);
+		peers_note_refusal(mb,
+		    t->evidence.overlaps_there || t->evidence.is_refused_there);
 		v = tunnel_verdict_of(self, mb, &t->evidence);
 		if (r->id == 0 && v.code == PROBLEM_FILTERED)
 			peers_tunnel_is_filtered(self->peers, self->now, mb);

@@ -274,12 +274,18 @@ forward(struct questions *qs, const struct question_message *m)
 	const struct member *to = question_member(qs, m->to);
 	struct question_message copy = *m;
 	uint8_t b[MSG_PLAIN_MAX];
+	struct ipport mapping;
 
 	if (m->is_forwarded || to == NULL || !is_other_online_member(to) ||
-	    !question_is_understood(to) || !(to->heard || peers_connected(to)))
+	    !question_is_understood(to))
 		return;
 	copy.is_forwarded = true;
-	self_send(qs->self, &to->at, b, question_message_put(&copy, b));
+	/* A member behind NAT needs its answers most when it has no tunnel. */
+	if (!peers_connected(to) &&
+	    swim_nat_mapping(qs->self->swim, to, &mapping))
+		qs->self->ops.send(&mapping, b, question_message_put(&copy, b));
+	else if (to->heard || peers_connected(to))
+		self_send(qs->self, &to->at, b, question_message_put(&copy, b));
 }
 
 void

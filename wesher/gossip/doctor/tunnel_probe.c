@@ -182,6 +182,7 @@ on_answer(void *arg, const struct question_result *r)
 	e->is_unknown_there = !r->answer.has_details;
 	e->refusal = r->answer.refusal;
 	e->is_avoided_there = (r->answer.problems & ANSWER_AVOIDS_ASKER) != 0;
+	e->is_refused_there = (r->answer.problems & ANSWER_REFUSES_ASKER) != 0;
 	e->overlaps_there = answer_has_problem(&r->answer, PROBLEM_OVERLAP);
 	e->is_unadmitted_there = answer_has_problem(
 	    &r->answer, PROBLEM_NOT_ADMITTED);

@@ -277,6 +277,10 @@ tunnel_verdict_of(
 		return fault(PROBLEM_PSK_MISMATCH,
 		    "it does not have the preshared key "
 		    "that this host requires");
+	if (e->is_refused_there)
+		return fault(PROBLEM_MEMBER_REFUSED,
+		    "it refuses this host's tunnel; `wesher status` "
+		    "there says why");
 	if (e->is_older && peers_connected(mb) &&
 	    peers_session_is_valid(self->peers, mb))
 		return (struct tunnel_verdict){.health = TUNNEL_OLDER};

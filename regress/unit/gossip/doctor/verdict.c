@@ -109,6 +109,9 @@ test_where_probes_are_lost(void **state)
 	e.is_unadmitted_there = true;
 	assert_blames(&e, "member_refused", "node2", "admission");
 	e = closed;
+	e.is_refused_there = true;
+	assert_blames(&e, "member_refused", "node2", "it refuses");
+	e = closed;
 	/* Handshakes and keepalives are no probes. */
 	e.rx.increase = e.far_rx.increase = 500;
 	assert_blames(&e, "filtered", "node2", "");
