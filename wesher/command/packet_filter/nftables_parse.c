@@ -67,6 +67,10 @@ read_match(struct reader *r, struct fw_rule *rule, const json_t *match)
 	struct named_set *s = find_set(r, right);
 	struct fw_condition *c;
 
+	if (!is_one_of(op, "== != in ! < <= > >=")) {
+		(void)fw_add_condition(rule, FIELD_NOT_UNDERSTOOD, false);
+		return;
+	}
 	if (s == NULL) {
 		nftables_parse_match(rule, op, left, right);
 		return;
