@@ -149,18 +149,6 @@ check_not_overridden(const struct change *ch, enum opt_id id, const char *value)
 	    ch->edits_lists ? "edit" : "remove");
 }
 
-/* Returns the item of --domain that has no nameserver, or NULL. */
-static const char *
-members_domain(const char *list)
-{
-	const char *item;
-
-	while ((item = list_next(&list)) != NULL)
-		if (strchr(item, '=') == NULL)
-			break;
-	return item;
-}
-
 /* Somebody who follows a second recipe expects the routes of the first to stay. */
 static void
 warn_of_dropped_routes(const struct sources *s, const struct settings *edits)

@@ -189,15 +189,15 @@ remove_items(struct list *l, const char *items)
 	l->items = list_without(l->items, removed);
 }
 
-static bool
-has_members_domain(const char *domains)
+const char *
+members_domain(const char *domains)
 {
 	const char *item;
 
 	while ((item = list_next(&domains)) != NULL)
 		if (strchr(item, '=') == NULL)
-			return true;
-	return false;
+			return item;
+	return NULL;
 }
 
 /* The invitation's domain applies in addition to a list that has only DOMAIN=SERVER. */
@@ -205,7 +205,7 @@ static const char *
 implied_item(const struct sources *s, enum opt_id id)
 {
 	if (id != O_DOMAIN || s->saved.value[id] == NULL ||
-	    has_members_domain(sources_given(s, id)))
+	    members_domain(sources_given(s, id)) != NULL)
 		return "";
 	return s->saved.value[id];
 }
@@ -236,7 +236,7 @@ must_drop_saved(
 	if (saved == NULL || !opt_takes_none(l->id))
 		return false;
 	if (l->id == O_DOMAIN)
-		return has_members_domain(removed);
+		return members_domain(removed) != NULL;
 	return l->items[0] == '\0' ||
 	       !value_eq(list_without(saved, removed), saved);
 }
