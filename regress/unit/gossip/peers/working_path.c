@@ -105,6 +105,68 @@ test_a_stall_is_not_taken_for_a_filter(void **state)
 	}
 }
 
+/* Run until a punch has been answered, and this host sets that endpoint to confirm it. */
+static void
+run_until_confirmation(const struct remote *r)
+{
+	const struct peer *p = r->m->udata;
+	const int64_t deadline = w.now + 10 * S;
+
+	while (p->state != PATH_SETTLING) {
+		assert_true(w.now < deadline);
+		run(MS);
+	}
+}
+
+static struct remote *
+member_that_answers_a_punch(void)
+{
+	struct remote *r;
+
+	(void)joined_remote(2, RELAY);
+	r = behind_nat_remote(MEMBER, META_PATHS);
+	r->punches = true;
+	publish(r, PEERS_JOIN_REPLY);
+	run_until_confirmation(r);
+	return r;
+}
+
+/* The packets are lost at each moment of the move from the relay to the direct path. */
+static void
+test_a_lost_confirmation_does_not_cost_a_round(void **state)
+{
+	struct remote *r;
+	int64_t delay;
+
+	for (delay = 0; delay < 300 * MS; delay += RTT / 2) {
+		start_again(state);
+		r = member_that_answers_a_punch();
+		run(delay);
+		r->open = false;
+		run(200 * MS);
+		r->open = true;
+		run(8 * S);
+		assert_true(works(r, PEERS_PATH_DIRECT));
+	}
+}
+
+static void
+test_a_path_that_is_never_confirmed_gets_one_retry(void **state)
+{
+	struct remote *r = member_that_answers_a_punch();
+
+	(void)state;
+	r->open = false;
+	run(S);
+	run_until_confirmation(r);
+	r->open = false;
+	run(S);
+	r->moves = 0;
+	run(35 * S);
+	assert_int_equal(r->moves, 0);
+	assert_true(works(r, PEERS_PATH_RELAYED));
+}
+
 static struct remote *
 busy_after_failed_punches(void)
 {
@@ -200,6 +262,8 @@ main(void)
 	    TEST(test_a_path_without_any_answer_is_lost_in_the_end),
 	    TEST(test_a_busy_tunnel_on_tcp_tries_udp_only_once_it_passes),
 	    TEST(test_a_stall_is_not_taken_for_a_filter),
+	    TEST(test_a_lost_confirmation_does_not_cost_a_round),
+	    TEST(test_a_path_that_is_never_confirmed_gets_one_retry),
 	    TEST(test_an_outage_of_this_host_is_not_blamed_on_the_routers),
 	    TEST(test_a_further_punch_waits_for_an_idle_moment),
 	    TEST(test_a_tunnel_that_is_never_idle_still_gets_its_direct_path),
