@@ -68,7 +68,8 @@ struct firewall_facts {
 	const char *blocking_rule;
 	/* Something that a role needs to forward and cannot, or NULL. */
 	const char *closed_forwarding;
-	/* The administrator accepts packets by the mesh's interface or addresses. */
+	/* The administrator accepts packets by the mesh's interface or addresses, and no other
+	 * chain denies them all. */
 	bool names_mesh;
 	bool has_own_rules;
 	const char *leftover; /* one of those that nothing needs, or NULL */

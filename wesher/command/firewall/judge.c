@@ -314,6 +314,8 @@ add_facts_of_need(struct plan *p, const struct need *n)
 {
 	const uint8_t first = main_family(p, n), second = first == 4 ? 16 : 4;
 	const struct judgement j = judge_path(p, n, first, false);
+	const bool is_denied = j.outcome == OUTCOME_CLOSED ||
+			       j.outcome == OUTCOME_BLOCKED;
 	struct firewall_facts *f = &p->facts;
 
 	f->is_closed |= j.outcome > OUTCOME_LIMITED;
@@ -321,9 +323,9 @@ add_facts_of_need(struct plan *p, const struct need *n)
 		f->is_closed |= judge_path(p, n, second, false).outcome ==
 				OUTCOME_CLOSED;
 	if (n->kind == NEED_MESH_INPUT || n->kind == NEED_MESH_OUTPUT)
-		f->names_mesh |= is_named_by_an_accept(p, n);
+		f->names_mesh |= !is_denied && is_named_by_an_accept(p, n);
 	if (need_hook(n) == HOOK_FORWARD && f->closed_forwarding == NULL &&
-	    (j.outcome == OUTCOME_CLOSED || j.outcome == OUTCOME_BLOCKED))
+	    is_denied)
 		f->closed_forwarding = n->what;
 	if (n->kind == NEED_MESH_OUTPUT)
 		f->mesh_output = j.outcome;
