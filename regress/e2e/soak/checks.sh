@@ -2,7 +2,7 @@
 
 CHOSEN=none EXPELLED=" " UNSETTLED=" " AWAY=" " UNFILTERED=" "
 BLOCKED_SINCE=0
-MEMORY_SLACK=600 # kB for all processes of a host; a TCP path starts one more
+MEMORY_SLACK=500 # kB for each process, whose fixed buffers count once they have been used
 DESCRIPTOR_SLACK=12 # connections and TCP paths come and go
 
 judge() { # VERDICT SINCE
@@ -102,7 +102,8 @@ nothing_readable() {
 	[ ! -s "$DIR/wrong" ]
 }
 
-# Sets MEMORY (kB) and DESCRIPTORS of all of wesher's processes on a host.
+# Sets MEMORY (kB) and DESCRIPTORS of all of wesher's processes on a host, and writes a line
+# "KB TITLE" for each process to $DIR/memory.
 usage_of() { # NAME
 	read -r uo_pid <"$DIR/$1/pid"
 	MEMORY=0 DESCRIPTORS=0
@@ -110,9 +111,11 @@ usage_of() { # NAME
 		read -r uo_name 2>/dev/null <"$uo_process/comm" || continue
 		case $uo_name in wesher*) ;; *) continue ;; esac
 		uo_kb=$(awk '$1 == "RssAnon:" { print $2 }' "$uo_process/status")
+		[ -n "$uo_kb" ] || continue # The process has just ended.
+		echo "$uo_kb $uo_name $(grep -ao '^wesher: [a-z ]*' "$uo_process/cmdline")"
 		set -- "$uo_process"/fd/*
-		MEMORY=$((MEMORY + ${uo_kb:-0})) DESCRIPTORS=$((DESCRIPTORS + $#))
-	done
+		MEMORY=$((MEMORY + uo_kb)) DESCRIPTORS=$((DESCRIPTORS + $#))
+	done >"$DIR/memory"
 }
 
 # Sets FIRST_USAGE to the file with a host's first measurement. Releases differ in their
@@ -122,6 +125,17 @@ first_usage_of() { # NAME
 	[ "$1" != old ] || [ "$OLD_RUNS" != "$WESHER" ] || FIRST_USAGE=$DIR/$1.upgraded.usage
 }
 
+# Processes come and go with roles and paths, so each has its own first measurement.
+print_grown_processes() { # NAME
+	while read -r pgp_kb pgp_title; do
+		pgp_file="$FIRST_USAGE.$pgp_title"
+		[ -e "$pgp_file" ] || echo "$pgp_kb" >"$pgp_file"
+		read -r pgp_first <"$pgp_file"
+		[ "$pgp_kb" -le $((pgp_first + MEMORY_SLACK)) ] ||
+		    echo "$1: $pgp_title has $pgp_kb kB, at first $pgp_first"
+	done <"$DIR/memory"
+}
+
 usage_is_steady() {
 	: >"$DIR/wrong"
 	for us_host in $MEMBERS; do
@@ -129,7 +143,8 @@ usage_is_steady() {
 		first_usage_of "$us_host"
 		[ -e "$FIRST_USAGE" ] || echo "$MEMORY $DESCRIPTORS" >"$FIRST_USAGE"
 		read -r us_memory us_descriptors <"$FIRST_USAGE"
-		[ "$MEMORY" -gt 0 ] && [ "$MEMORY" -le $((us_memory + MEMORY_SLACK)) ] &&
+		print_grown_processes "$us_host" >>"$DIR/wrong"
+		[ "$MEMORY" -gt 0 ] &&
 		    [ "$DESCRIPTORS" -le $((us_descriptors + DESCRIPTOR_SLACK)) ] ||
 		    echo "$us_host has $MEMORY kB and $DESCRIPTORS descriptors," \
 			"at first $us_memory and $us_descriptors" >>"$DIR/wrong"
