@@ -352,7 +352,7 @@ serve_requests(void)
 		answer_one(error);
 	}
 	w.nasked = w.answered = 0;
-	if (net.stats != w.stats) {
+	if (net.stats != w.stats && !net.withholds_counters) {
 		net.stats = w.stats;
 		send_counters();
 	}

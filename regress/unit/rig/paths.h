@@ -75,6 +75,7 @@ struct played_net {
 	int64_t
 	    stalled_until; /* nothing arrives until then, and nothing is lost */
 	bool no_udp; /* this host's network drops it */
+	bool withholds_counters; /* wesher-policy is slow to send them */
 	int error; /* wesher-priv refuses the next request with it */
 	struct ipaddr in_overlay; /* it refuses this endpoint */
 	unsigned victim_packets, victim_bytes;

@@ -132,6 +132,24 @@ test_punches_through_a_helper(void **state)
 	assert_int_equal(c[0].outcome, PEERS_OUTCOME_IN_USE);
 }
 
+/* The other end's punch must not reach this host's router first. */
+static void
+test_a_punch_does_not_wait_for_the_counters(void **state)
+{
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
+	unsigned ms;
+
+	(void)state;
+	(void)joined_remote(2, HELPER);
+	publish(r, PEERS_JOIN_REPLY);
+	for (ms = 0; ms < 1000 && r->received[PATH_SYNC] == 0; ms++)
+		run(MS);
+	assert_int_equal(net.punches, 0);
+	net.withholds_counters = true;
+	run(2 * RTT);
+	assert_int_not_equal(net.punches, 0);
+}
+
 static void
 test_neighbours_meet_in_their_lan(void **state)
 {
@@ -1127,6 +1145,7 @@ main(void)
 	    TEST(test_a_relay_that_restarts_names_a_different_port),
 	    TEST(test_dials_where_the_join_worked),
 	    TEST(test_punches_through_a_helper),
+	    TEST(test_a_punch_does_not_wait_for_the_counters),
 	    TEST(test_neighbours_meet_in_their_lan),
 	    TEST(test_a_home_server_is_in_the_lan_too),
 	    TEST(test_answers_an_offer_and_follows),
