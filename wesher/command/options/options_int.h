@@ -45,7 +45,8 @@ invitation_apply(struct conf *c, struct options *o, char *const *envp);
 /* saved_key_file.c */
 
 /* Is o->key_file gone after an earlier start has read it? Then this queues a warning. */
-bool saved_key_file_replaces(struct conf *c, struct options *o);
+bool
+saved_key_file_replaces(struct conf *c, struct options *o, char *const *envp);
 
 /* saved_signers.c */
 
@@ -80,6 +81,8 @@ struct signers saved_admins_signers(const char *interface);
 
 /* May this process listen at the port? */
 bool service_may_bind(uint16_t port);
+/* Does this process run in a unit that hides the file from it? */
+bool service_hides(const char *path, char *const *envp);
 /* Explain why opening a file failed with that errno, and what to do about it. */
 const char *service_file_error(const char *path, int error, char *const *envp);
 

@@ -28,21 +28,22 @@ was_read(const char *interface, const char *path)
 /* A change notes the new file before its settings are committed. So after a power cut, the
  * settings of a boot can name a deleted file that is not the noted one. */
 static bool
-may_follow_interrupted_change(const struct conf *c, const struct options *o)
+may_follow_interrupted_change(
+    const struct conf *c, const struct options *o, char *const *envp)
 {
-	return !o->only_check &&
+	return !o->only_check && !service_hides(o->key_file, envp) &&
 	       sources_origin(&o->sources, O_CLUSTER_KEY_FILE) != SOURCE_FLAG &&
 	       access(root_file_path(c->interface, ".key"), F_OK) == 0;
 }
 
 bool
-saved_key_file_replaces(struct conf *c, struct options *o)
+saved_key_file_replaces(struct conf *c, struct options *o, char *const *envp)
 {
 	if (c->init || access(o->key_file, F_OK) == 0 || errno != ENOENT ||
 	    !path_is_permanent(o->key_file))
 		return false;
 	if (!was_read(c->interface, o->key_file) &&
-	    !may_follow_interrupted_change(c, o))
+	    !may_follow_interrupted_change(c, o, envp))
 		return false;
 	/* With this name the gossip process generates no key. */
 	strlcpy(c->key_file, value_for_error(o->key_file), sizeof(c->key_file));

@@ -101,26 +101,45 @@ user_name(uid_t uid, char buf[40])
 	return buf;
 }
 
+static const struct hidden_dir {
+	const char *dir, *setting;
+} hidden_dirs[] = {{"/home/", "ProtectHome="}, {"/root/", "ProtectHome="},
+    {"/run/user/", "ProtectHome="}, {"/tmp/", "PrivateTmp="},
+    {"/var/tmp/", "PrivateTmp="}};
+
+static const struct hidden_dir *
+hidden_dir_of(const char *path, char *const *envp)
+{
+	size_t i;
+
+	if (!service_is_unit(envp))
+		return NULL;
+	for (i = 0; i < sizeof(hidden_dirs) / sizeof(hidden_dirs[0]); i++) {
+		const struct hidden_dir *h = &hidden_dirs[i];
+
+		if (strncmp(path, h->dir, strlen(h->dir)) == 0)
+			return h;
+	}
+	return NULL;
+}
+
+bool
+service_hides(const char *path, char *const *envp)
+{
+	return hidden_dir_of(path, envp) != NULL;
+}
+
 const char *
 service_file_error(const char *path, int error, char *const *envp)
 {
-	static const struct {
-		const char *dir, *setting;
-	} hidden[] = {{"/home/", "ProtectHome="}, {"/root/", "ProtectHome="},
-	    {"/run/user/", "ProtectHome="}, {"/tmp/", "PrivateTmp="},
-	    {"/var/tmp/", "PrivateTmp="}};
+	const struct hidden_dir *h = hidden_dir_of(path, envp);
 	struct stat st;
 	char name[40];
-	size_t i;
 
-	for (i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++)
-		if (service_is_unit(envp) &&
-		    (error == ENOENT || error == EACCES) &&
-		    strncmp(path, hidden[i].dir, strlen(hidden[i].dir)) == 0)
-			return pool_printf("cannot open it: %s; the unit hides "
-					   "%s (%s), try %s",
-			    strerror(error), hidden[i].dir, hidden[i].setting,
-			    config_dir_in_use());
+	if (h != NULL && (error == ENOENT || error == EACCES))
+		return pool_printf(
+		    "cannot open it: %s; the unit hides %s (%s), try %s",
+		    strerror(error), h->dir, h->setting, config_dir_in_use());
 	if (error == EACCES && geteuid() == 0 && stat(path, &st) == 0 &&
 	    st.st_uid != 0)
 		return pool_printf(
