@@ -112,6 +112,9 @@ give_up(struct peers *ps, struct peer *p)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 	if (t->type != PEERS_PATH_NONE)
 		path_set_type(ps, p, PEERS_PATH_NONE);
+	/* An idle tunnel would notice only when a keepalive is overdue. */
+	if (p->want.relays && t->wait_rounds == WAIT_ROUNDS)
+		path_relay_verify_tunnels(ps, p, "its relay does not answer");
 	if (t->bypass.is_answered)
 		return path_end_step(
 		    ps, p, "the member answers only outside of the tunnel");

@@ -439,6 +439,22 @@ test_leaves_a_relay_that_dies(void **state)
 }
 
 static void
+test_an_idle_tunnel_leaves_a_silent_relay(void **state)
+{
+	struct remote *r, *relay;
+
+	(void)state;
+	(void)joined_remote(2, RELAY);
+	(void)joined_remote(3, RELAY);
+	r = connected_remote(GREATER, META_PATHS, PEERS_PATH_RELAYED);
+	relay = remote_at(&r->via.ip);
+	relay->uploads = relay->downloads = true;
+	run(10 * S);
+	relay->down = true;
+	assert_true(works_within(15 * S, r, PEERS_PATH_RELAYED));
+}
+
+static void
 test_takes_tcp_while_no_udp_passes(void **state)
 {
 	struct remote *r = open_remote(2, RELAY | META_ACCEPTS_TCP);
@@ -1161,6 +1177,7 @@ main(void)
 	    TEST(test_asks_the_next_relay),
 	    TEST(test_shows_that_relays_refuse),
 	    TEST(test_leaves_a_relay_that_dies),
+	    TEST(test_an_idle_tunnel_leaves_a_silent_relay),
 	    TEST(test_takes_tcp_while_no_udp_passes),
 	    TEST(test_tcp_races_to_few_relays),
 	    TEST(test_udp_wins_the_race),
