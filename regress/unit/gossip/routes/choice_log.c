@@ -78,6 +78,21 @@ test_router_that_the_rules_exclude(void **state)
 }
 
 static void
+test_router_that_has_left(void **state)
+{
+	(void)state;
+	accept_range("", "172.16.0.0/12");
+	start_debugging();
+	offers_net(&a, LAN);
+	offers_net(&b, LAN);
+	w.match = "via a is not used: that router has left";
+	w.matches = 0;
+	leaves(&a);
+	settle();
+	assert_int_equal(w.matches, 1);
+}
+
+static void
 test_each_withdrawal_has_its_cause(void **state)
 {
 	static const struct {
@@ -104,7 +119,7 @@ main(void)
 	const struct CMUnitTest tests[] = {T(test_a_choice_is_logged_once),
 	    T(test_the_missing_option_is_named),
 	    T(test_second_exit_node_for_ipv6),
-	    T(test_router_that_the_rules_exclude),
+	    T(test_router_that_the_rules_exclude), T(test_router_that_has_left),
 	    T(test_each_withdrawal_has_its_cause)};
 
 	return cmocka_run_group_tests_name("choice_log", tests, NULL, NULL);

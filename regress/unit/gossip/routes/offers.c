@@ -254,6 +254,21 @@ test_lost_link_is_not_offered(void **state)
 	assert_int_equal(fetch_own_offer(), 11);
 }
 
+static void
+test_link_that_does_not_forward_is_not_offered(void **state)
+{
+	(void)state;
+	advertise(10);
+	up(0);
+	missing.lacks_forwarding[1] = 0x02;
+	report_net("", true);
+	assert_int_equal(fetch_own_offer(), 9);
+	assert_int_equal(
+	    own_offer_withdrawal(&w.mesh->routes, 9), WITHDRAWN_FORWARDING_OFF);
+	report_net("", true);
+	assert_int_equal(fetch_own_offer(), 10);
+}
+
 #define FLOATING "172.30.0.1/32"
 
 static void
@@ -377,7 +392,9 @@ main(void)
 	    T(test_forgotten_router_leaves_nothing),
 	    T(test_own_offer_needs_forwarding),
 	    T(test_ipv6_gateway_needs_forwarding),
-	    T(test_lost_link_is_not_offered), T(test_status_lists_routers),
+	    T(test_lost_link_is_not_offered),
+	    T(test_link_that_does_not_forward_is_not_offered),
+	    T(test_status_lists_routers),
 	    T(a_standby_uses_only_an_accepted_holder),
 	    T(only_a_holder_excuses_a_missing_route),
 	    T(a_network_of_this_host_does_not_float),
