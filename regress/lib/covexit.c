@@ -21,6 +21,13 @@ _exit(int status)
 }
 
 int
+execv(const char *path, char *const argv[])
+{
+	__gcov_dump();
+	return execve(path, argv, __environ);
+}
+
+int
 execveat(int dirfd, const char *path, char *const argv[], char *const envp[],
     int flags)
 {
