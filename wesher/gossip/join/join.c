@@ -92,6 +92,9 @@ add_seeds(struct join *join, int64_t now)
 		if (seeds_add(join->seeds, join->conf->join[i], now) == -1)
 			log_warnx("--join %s: neither a name nor an address",
 			    join->conf->join[i]);
+	/* An invitation lists addresses for hosts in any network. */
+	if (join->conf->invitation.is_set)
+		seeds_mark_alternatives(join->seeds);
 	if (join->conf->njoin > 0) {
 		/* The saved members are the fallback if none of these
 		 * answers. */

@@ -69,6 +69,7 @@ struct target {
 	bool forwarded;
 	bool urgent; /* see seeds_try_now(); a failed member needs no turn */
 	bool awaits_lookup; /* see seeds_look_up_names() */
+	bool is_alternative; /* see seeds_mark_alternatives() */
 	bool warned; /* the warning that joins fail was logged */
 	int error; /* of the last try, or 0 */
 	char why[128]; /* why the last try failed */
@@ -204,13 +205,21 @@ count_joins(const struct target *t)
 	return n;
 }
 
+/* A neighbour behind NAT that has answered may have lost the mesh too. */
+static bool
+has_found_mesh(const struct seeds *s)
+{
+	return s->any_reached && !s->is_alone;
+}
+
 /* Warn once for each host of --join, so that the operator notices the
  * failure. */
 static void
 log_failure(const struct seeds *s, struct target *t, int64_t now)
 {
 	if (t->warned || t->kind != TARGET_JOIN_HOST ||
-	    now - t->since < WARN_DELAY || now < s->quiet_until) {
+	    now - t->since < WARN_DELAY || now < s->quiet_until ||
+	    (t->is_alternative && has_found_mesh(s))) {
 		log_debug(
 		    "join %s port %u failed: %s", t->host, t->port, t->why);
 		return;
@@ -263,13 +272,6 @@ seeds_backoff(int64_t age)
 	if (age < PLATEAU_END_AGE)
 		return MIN(age + BACKOFF_MIN, BACKOFF_PLATEAU);
 	return MIN(age / (PLATEAU_END_AGE / BACKOFF_PLATEAU), BACKOFF_MAX);
-}
-
-/* A neighbour behind NAT that has answered may have lost the mesh too. */
-static bool
-has_found_mesh(const struct seeds *s)
-{
-	return s->any_reached && !s->is_alone;
 }
 
 static int64_t
@@ -683,6 +685,16 @@ seeds_delay_warnings(struct seeds *s, int64_t until)
 }
 
 void
+seeds_mark_alternatives(struct seeds *s)
+{
+	struct target *t;
+	struct ipaddr literal;
+
+	TAILQ_FOREACH (t, &s->targets, entry)
+		t->is_alternative = ipaddr_parse(t->host, &literal) == 0;
+}
+
+void
 seeds_be_eager(struct seeds *s, int64_t now)
 {
 	s->eager_until = now + EAGER_DURATION;
@@ -743,7 +755,7 @@ seeds_add(struct seeds *s, const char *spec, int64_t now)
 	/* Do not interrupt a try that is under way. */
 	if (t->state == TARGET_DONE || t->state == TARGET_WAITING)
 		restart_target(t, now);
-	t->disabled = false;
+	t->disabled = t->is_alternative = false;
 	return 0;
 }
 

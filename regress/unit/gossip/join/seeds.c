@@ -455,6 +455,52 @@ test_quick_success_is_silent(void **state)
 	assert_int_equal(w.lines, 0);
 }
 
+/* Let the join to this address end, in a round that begins at this time. */
+static void
+play_round(
+    struct seeds *j, const char *host, int64_t now, enum join_outcome how)
+{
+	struct ipaddr a;
+
+	addr(host, &a);
+	seeds_tick(j, now);
+	assert_string_equal(w.name, host);
+	seeds_resolved(j, now, w.target, &a, 1, NULL);
+	seeds_tried(j, now + 5 * US_PER_S, w.id, how, 0, "time-out");
+}
+
+/* The invitation of a server in a cloud also has its private address. */
+static void
+test_one_alternative_is_enough(void **state)
+{
+	struct seeds *j = *state;
+
+	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
+	log_sink(on_line);
+	seeds_add(j, "192.0.2.1", 0);
+	play_round(j, "192.0.2.1", 0, JOIN_REACHED);
+	seeds_add(j, "10.0.0.1", 0);
+	seeds_mark_alternatives(j);
+	play_round(j, "10.0.0.1", 10 * US_PER_S, JOIN_FAILED);
+	assert_int_equal(w.lines, 0);
+	seeds_add(j, "10.0.0.1", 20 * US_PER_S);
+	play_round(j, "10.0.0.1", 20 * US_PER_S, JOIN_FAILED);
+	assert_int_equal(w.lines, 1);
+}
+
+static void
+test_the_only_alternative_is_needed(void **state)
+{
+	struct seeds *j = *state;
+
+	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
+	log_sink(on_line);
+	seeds_add(j, "10.0.0.1", 0);
+	seeds_mark_alternatives(j);
+	play_round(j, "10.0.0.1", 0, JOIN_FAILED);
+	assert_int_equal(w.lines, 1);
+}
+
 /* After a sleep the joined targets are asked again; saved ones only if no
  * member is left. */
 static void
@@ -688,6 +734,8 @@ main(void)
 	    T(test_when_a_failure_is_told),
 	    T(test_again_is_a_beginning),
 	    T(test_quick_success_is_silent),
+	    T(test_one_alternative_is_enough),
+	    T(test_the_only_alternative_is_needed),
 	    T(test_lost_is_tried_again),
 	    T(test_many_members_share_a_lost_target),
 	    T(test_lost_and_found_by_itself),
