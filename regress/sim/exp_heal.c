@@ -11,6 +11,9 @@
 #define PARTS 3
 /* longest time until the first contact, and until all are alive */
 #define BACK (60 * SEC)
+#define LATE (600 * SEC)
+/* Attempts a second. The host of --join and the failed members each get about one. */
+#define RATE_MAX 1.25
 
 struct parting {
 	const char *what;
@@ -26,7 +29,8 @@ struct watch {
 	unsigned size[PARTS];
 	bool cut;
 	uint64_t tries[PARTS]; /* streams to other parts */
-	uint64_t late[PARTS]; /* the same in the last ten minutes */
+	/* the same in the last ten minutes, to the host of --join and to all others */
+	uint64_t late_joins[PARTS], late_members[PARTS];
 	int64_t late_from;
 	unsigned alone; /* log lines that report it */
 };
@@ -42,8 +46,12 @@ on_stream(struct cluster *c, unsigned from, unsigned to, const uint8_t *msg,
 	if (!w->cut || w->group[from] == w->group[to])
 		return;
 	w->tries[w->group[from]]++;
-	if (cluster_now(c) >= w->late_from)
-		w->late[w->group[from]]++;
+	if (cluster_now(c) < w->late_from)
+		return;
+	if (to == cluster_size(c) - 1)
+		w->late_joins[w->group[from]]++;
+	else
+		w->late_members[w->group[from]]++;
 }
 
 static void
@@ -143,21 +151,16 @@ seconds(int64_t us)
 	return us < 0 ? -1 : (double)us / SEC;
 }
 
-/* The highest rate of attempts in one part: over all time, and at the end. */
-static void
-busiest(
-    const struct parting *p, const struct watch *w, double *all, double *late)
+/* The highest rate of attempts in one part. */
+static double
+busiest(const uint64_t attempts[PARTS], int64_t us)
 {
+	uint64_t most = 0;
 	unsigned g;
 
-	*all = *late = 0;
-	for (g = 0; g < PARTS; g++) {
-		double a = (double)w->tries[g] * SEC / (double)p->hours_us;
-		double l = (double)w->late[g] / 600;
-
-		*all = a > *all ? a : *all;
-		*late = l > *late ? l : *late;
-	}
+	for (g = 0; g < PARTS; g++)
+		most = attempts[g] > most ? attempts[g] : most;
+	return (double)most * SEC / (double)us;
 }
 
 static void
@@ -165,7 +168,7 @@ part_and_heal(const struct parting *p, uint64_t seed)
 {
 	struct watch w = {.cut = false};
 	int64_t contact, alive, tunnels;
-	double cpu = sim_cpu(), all, late;
+	double cpu = sim_cpu(), joins, members;
 	uint64_t bytes, part_bytes;
 	struct cluster *c;
 	unsigned i;
@@ -176,7 +179,7 @@ part_and_heal(const struct parting *p, uint64_t seed)
 	for (i = 0; i < p->n; i++)
 		set_partition(c, i, i + 1, w.group[i]);
 	w.cut = true;
-	w.late_from = cluster_now(c) + p->hours_us - 600 * SEC;
+	w.late_from = cluster_now(c) + p->hours_us - LATE;
 	bytes = sent(c);
 	run_for(c, p->hours_us);
 	part_bytes = sent(c) - bytes;
@@ -185,23 +188,26 @@ part_and_heal(const struct parting *p, uint64_t seed)
 	contact = run_until(c, SEC / 2, 600 * SEC, has_contact, &w);
 	alive = wait_fullmesh(c, 600 * SEC);
 	tunnels = wait_whole(c, 600 * SEC);
-	busiest(p, &w, &all, &late);
+	joins = busiest(w.late_joins, LATE);
+	members = busiest(w.late_members, LATE);
 	/* A few hosts make an attempt every 45 s, and a few more at first. */
 	good = contact != -1 && contact <= BACK && alive != -1 &&
-	       alive <= BACK && tunnels != -1 && late <= 1.5;
+	       alive <= BACK && tunnels != -1 && joins <= RATE_MAX &&
+	       members <= RATE_MAX;
 	fprintf(stderr, "# digest %016llx\n",
 	    (unsigned long long)cluster_digest(c));
 	sim_row("heal", p->what, "memberlist: apart for good",
 	    sim_fmt("contact after %.1f s, all alive %.1f s later, all tunnels "
 		    "%.1f s later; at most %.2f attempts a second in a part "
-		    "(%.2f at the end); %.0f bytes/s each; %u lines of being "
+		    "(at the end %.2f to --join, %.2f to others); %.0f bytes/s "
+		    "each; %u lines of being "
 		    "alone; %.0f s of one core",
-		seconds(contact), seconds(alive), seconds(tunnels), all, late,
+		seconds(contact), seconds(alive), seconds(tunnels),
+		busiest(w.tries, p->hours_us), joins, members,
 		(double)part_bytes * SEC / (double)p->hours_us / p->n, w.alone,
 		sim_cpu() - cpu),
 	    "contact within 60 s, all alive 60 s later, then all is whole; "
-	    "about one attempt a "
-	    "second in a part",
+	    "about one attempt of each kind a second in a part",
 	    good);
 	cluster_free(c);
 	free(w.group);
