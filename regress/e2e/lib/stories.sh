@@ -193,9 +193,12 @@ judge_story() {
 	judge_boot
 }
 
+# After a boot, the hosts that have not answered yet are not listed.
 misses_client() { # NAME
-	as_root "$1" wesher status --json | jq -en --arg off "$OFF_CLIENT" 'input |
+	as_root "$1" wesher status --json | jq -en --arg off "$OFF_CLIENT" \
+	    --argjson online "$(echo "$DEBIAN_HOSTS" | wc -w)" 'input |
 	    any(.notes[]; .code == "member_absent" and .subject == $off) and
+	    .mesh.alive >= $online and
 	    all(.members[]; .state == if .name == $off then "failed" else "alive" end or .state == "left")'
 }
 

@@ -53,19 +53,21 @@ review_why_default_deny(const struct ruleset *rs, char buf[PROBLEM_CAUSE_SIZE])
 	return buf;
 }
 
-/* A server that boots while all laptops are off waits for them, but shuts nobody out. */
-static bool
-denies_nobody(const struct mesh *m)
+/*
+ * Since when has default deny shut somebody out? A server that boots while all laptops are off
+ * waits for them, but denies nobody until the first is there. Returns NEVER until then.
+ */
+static int64_t
+denies_since(const struct mesh *m)
 {
 	const struct ruleset *rs = &m->ruleset;
 
 	if (rs->filter_error != 0 || rs->is_refused ||
 	    ruleset_denies_by_default(rs))
-		return false;
+		return m->self.started;
 	if (!rs->precaution.awaits_records || m->state.devices.n > 0)
-		return false;
-	return swim_online(m->self.swim) == 1 &&
-	       !peers_have_handshake(m->self.peers);
+		return m->self.started;
+	return rs->precaution.met_at;
 }
 
 static void
@@ -86,13 +88,13 @@ review_filter(struct mesh *m)
 		    "kernel refuses its nftables table: see NFTABLES in "
 		    "wesher(8)",
 		    rs->refused_version);
-	if (why == NULL || denies_nobody(m))
+	if (why == NULL || denies_since(m) == NEVER)
 		return;
 	problem_note(&m->problems, NOTE_DEFAULT_DENY, m->self.name, "%s", why);
 	if (rs->filter_error != 0 || rs->is_refused)
 		problem_report(&m->problems, PROBLEM_FILTER_FAILED,
 		    m->self.name, "%s", why);
-	else if (m->self.now - m->self.started >= grace_period)
+	else if (m->self.now - denies_since(m) >= grace_period)
 		problem_report(&m->problems, PROBLEM_RULES_MISSING,
 		    m->self.name, "%s", why);
 }

@@ -64,7 +64,7 @@ precaution_await_records(struct ruleset *rs)
 {
 	catch_up_begin(rs->trust);
 	rs->precaution.awaits_records = true;
-	rs->precaution.fetch_until = NEVER;
+	rs->precaution.met_at = rs->precaution.fetch_until = NEVER;
 	request_default_deny(rs, true);
 }
 
@@ -201,6 +201,18 @@ needs_default_deny(const struct ruleset *rs)
 	       peers_have_tunnel(rs->self->peers);
 }
 
+static void
+track_contact(struct ruleset *rs)
+{
+	const struct self *self = rs->self;
+
+	if (swim_online(self->swim) > 1 || peers_have_handshake(self->peers))
+		rs->precaution.met_at = earlier(
+		    rs->precaution.met_at, self->now);
+	else
+		rs->precaution.met_at = NEVER;
+}
+
 void
 precaution_end_if_unneeded(struct ruleset *rs)
 {
@@ -210,6 +222,8 @@ precaution_end_if_unneeded(struct ruleset *rs)
 		rs->precaution.until = NEVER;
 	else if (rs->self->now >= rs->precaution.until)
 		end_wait_for_rules(rs);
+	if (rs->precaution.awaits_records)
+		track_contact(rs);
 	if (rs->precaution.awaits_records && has_caught_up(rs)) {
 		rs->precaution.awaits_records = rs->trust->catch_up.is_waiting =
 		    false;

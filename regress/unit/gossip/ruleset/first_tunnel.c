@@ -221,6 +221,31 @@ a_boot_after_all_members_have_failed(void **state)
 	boots_alone_and_waits_for_records();
 }
 
+static bool
+app_reports_missing_rules(struct cluster *in, void *arg)
+{
+	(void)arg;
+	return host_has_problem(in, APP, "rules_missing");
+}
+
+/* After the first answer, APP waits three seconds for the member that is off. */
+static void
+a_late_first_member_is_no_problem(void **state)
+{
+	(void)state;
+	begin(false);
+	host_power_off(c, ADMIN);
+	host_power_off(c, APP);
+	set_partition(c, APP, APP + 1, 1);
+	start_member(c, APP);
+	run_for(c, 60 * SEC);
+	set_partition(c, APP, APP + 1, 0);
+	assert_true(run_until(c, SEC / 10, 120 * SEC, app_reports_missing_rules,
+			NULL) == -1);
+	assert_true(host_reaches(c, APP, DB));
+	assert_false(host_filters(c, APP));
+}
+
 /* A host with a ticket learns of the key's replacement before it meets a member. */
 static void
 rules_of_a_retired_key(void **state)
@@ -320,7 +345,8 @@ main(void)
 	    T(a_host_whose_members_are_behind_nat),
 	    T(saved_endpoints_in_a_mesh_without_rules),
 	    T(a_boot_after_a_long_absence), T(a_boot_at_a_new_address),
-	    T(a_boot_after_all_members_have_failed), T(rules_of_a_retired_key),
+	    T(a_boot_after_all_members_have_failed),
+	    T(a_late_first_member_is_no_problem), T(rules_of_a_retired_key),
 	    T(rules_of_a_key_that_the_host_never_knew),
 	    T(a_mesh_without_rules_never_filters), T(a_false_claim_ends),
 	    T(a_liar_that_returns_counts_once)};
