@@ -7,9 +7,13 @@ need shellcheck
 export NODES=5000
 [ "${LENGTH:-}" != long ] || NODES=25000
 
+# A failure shows only the end of the output, so that is reduced to the errors.
 tidy() {
 	find common priv wesher regress dist -name '*.c' -print0 |
-	    xargs -0 -n 8 -P "$(nproc)" sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
+	    xargs -0 -n 8 -P "$(nproc)" sh -c '"$0" -s tidy FILES="$*"' "$MAKE" \
+		>"$OUT/tidy" 2>&1 && return
+	grep -i error "$OUT/tidy"
+	return 1
 }
 check "clang and clang-tidy have nothing to say" tidy
 cp .clang-tidy "$OUT"
