@@ -61,8 +61,8 @@ struct ruleset {
 		bool is_on; /* as requested from wesher-policy */
 		/* This host has returned, and may have missed records or rules. */
 		bool awaits_records;
-		int64_t
-		    met_at; /* a member has been there since then, or NEVER */
+		/* Since when a member has been there during that wait, or NEVER. */
+		int64_t met_at;
 		int64_t fetch_until; /* end of its wait for later rules */
 		bool had_false_claim; /* announced rules have never arrived */
 		int64_t until; /* end of the wait for signed rules, or NEVER */
