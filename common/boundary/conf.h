@@ -64,6 +64,7 @@ struct conf_invitation {
 	bool is_set;
 	bool is_new; /* no earlier start has used this invitation */
 	bool has_first_admins; /* the mesh has never replaced a key */
+	uint32_t first_join; /* index of its first host in conf.join */
 	uint8_t secret[INVITE_SECRET_LEN]; /* zeroed for the gossip process */
 	/* Seed of the signing key for the enrolment request. */
 	uint8_t seed[32];

@@ -218,6 +218,7 @@ add_join_hosts(struct conf *c, const struct options *o, const struct conf *inv)
 				  : o->invited.cluster_port;
 	uint32_t i;
 
+	c->invitation.first_join = c->njoin;
 	for (i = 0; i < inv->njoin; i++) {
 		if (drops_names && named_host(inv, i) != NULL)
 			continue;

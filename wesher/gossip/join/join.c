@@ -83,18 +83,26 @@ check_renumbered(struct join *join)
 				       !local_addr_is_own(&underlay->net, was);
 }
 
+static int
+add_join_host(struct join *join, size_t i, int64_t now)
+{
+	const struct conf *conf = join->conf;
+
+	/* An invitation lists addresses for hosts in any network. */
+	if (conf->invitation.is_set && i >= conf->invitation.first_join)
+		return seeds_add_alternative(join->seeds, conf->join[i], now);
+	return seeds_add(join->seeds, conf->join[i], now);
+}
+
 static void
 add_seeds(struct join *join, int64_t now)
 {
 	size_t i, n;
 
 	for (i = 0; i < join->conf->njoin; i++)
-		if (seeds_add(join->seeds, join->conf->join[i], now) == -1)
+		if (add_join_host(join, i, now) == -1)
 			log_warnx("--join %s: neither a name nor an address",
 			    join->conf->join[i]);
-	/* An invitation lists addresses for hosts in any network. */
-	if (join->conf->invitation.is_set)
-		seeds_mark_alternatives(join->seeds);
 	if (join->conf->njoin > 0) {
 		/* The saved members are the fallback if none of these
 		 * answers. */

@@ -283,6 +283,8 @@ void join_report_problems(const struct join *join, struct problems *list);
  * already, or memory is short.
  */
 int seeds_add(struct seeds *s, const char *spec, int64_t now);
+/* The same, but a new address causes no warning while another target answers. */
+int seeds_add_alternative(struct seeds *s, const char *spec, int64_t now);
 /* Add a member of the last run, once. Returns 0, or -1 when out of memory. */
 int seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now);
 /* This saved member has become reachable: try it once immediately, even if

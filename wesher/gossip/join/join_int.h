@@ -126,8 +126,6 @@ struct seeds_ops {
 
 struct seeds *seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port);
 void seeds_delay_warnings(struct seeds *s, int64_t until);
-/* Of the addresses added so far one is enough, so the others cause no warning. */
-void seeds_mark_alternatives(struct seeds *s);
 /* Keep the back-off short for some minutes, until a join succeeds. */
 void seeds_be_eager(struct seeds *s, int64_t now);
 void seeds_free(struct seeds *s);

@@ -69,7 +69,7 @@ struct target {
 	bool forwarded;
 	bool urgent; /* see seeds_try_now(); a failed member needs no turn */
 	bool awaits_lookup; /* see seeds_look_up_names() */
-	bool is_alternative; /* see seeds_mark_alternatives() */
+	bool is_alternative; /* see seeds_add_alternative() */
 	bool warned; /* the warning that joins fail was logged */
 	int error; /* of the last try, or 0 */
 	char why[128]; /* why the last try failed */
@@ -685,16 +685,6 @@ seeds_delay_warnings(struct seeds *s, int64_t until)
 }
 
 void
-seeds_mark_alternatives(struct seeds *s)
-{
-	struct target *t;
-	struct ipaddr literal;
-
-	TAILQ_FOREACH (t, &s->targets, entry)
-		t->is_alternative = ipaddr_parse(t->host, &literal) == 0;
-}
-
-void
 seeds_be_eager(struct seeds *s, int64_t now)
 {
 	s->eager_until = now + EAGER_DURATION;
@@ -736,8 +726,9 @@ seeds_restart(struct seeds *s, int64_t now, bool alone)
 	seeds_hurry(s, now);
 }
 
-int
-seeds_add(struct seeds *s, const char *spec, int64_t now)
+static int
+add_join_host(
+    struct seeds *s, const char *spec, int64_t now, bool is_alternative)
 {
 	char host[CONF_JOINLEN];
 	struct target *t;
@@ -748,6 +739,10 @@ seeds_add(struct seeds *s, const char *spec, int64_t now)
 	t = find_target(s, TARGET_JOIN_HOST, host, port != 0 ? port : s->port);
 	if (t == NULL && seeds_count_join_hosts(s) >= CONF_JOIN)
 		return -1;
+	/* The user may have given the same address, and a name must keep working. */
+	if ((t != NULL && !t->is_alternative) ||
+	    ipaddr_parse(host, &(struct ipaddr){0}) == -1)
+		is_alternative = false;
 	if (t == NULL)
 		t = add_target(s, TARGET_JOIN_HOST, host, port, now);
 	if (t == NULL)
@@ -755,8 +750,21 @@ seeds_add(struct seeds *s, const char *spec, int64_t now)
 	/* Do not interrupt a try that is under way. */
 	if (t->state == TARGET_DONE || t->state == TARGET_WAITING)
 		restart_target(t, now);
-	t->disabled = t->is_alternative = false;
+	t->disabled = false;
+	t->is_alternative = is_alternative;
 	return 0;
+}
+
+int
+seeds_add(struct seeds *s, const char *spec, int64_t now)
+{
+	return add_join_host(s, spec, now, false);
+}
+
+int
+seeds_add_alternative(struct seeds *s, const char *spec, int64_t now)
+{
+	return add_join_host(s, spec, now, true);
 }
 
 void

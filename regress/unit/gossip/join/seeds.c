@@ -479,12 +479,26 @@ test_one_alternative_is_enough(void **state)
 	log_sink(on_line);
 	seeds_add(j, "192.0.2.1", 0);
 	play_round(j, "192.0.2.1", 0, JOIN_REACHED);
-	seeds_add(j, "10.0.0.1", 0);
-	seeds_mark_alternatives(j);
+	seeds_add_alternative(j, "10.0.0.1", 0);
 	play_round(j, "10.0.0.1", 10 * US_PER_S, JOIN_FAILED);
 	assert_int_equal(w.lines, 0);
 	seeds_add(j, "10.0.0.1", 20 * US_PER_S);
 	play_round(j, "10.0.0.1", 20 * US_PER_S, JOIN_FAILED);
+	assert_int_equal(w.lines, 1);
+}
+
+static void
+test_a_given_address_is_no_alternative(void **state)
+{
+	struct seeds *j = *state;
+
+	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
+	log_sink(on_line);
+	seeds_add_alternative(j, "192.0.2.1", 0);
+	play_round(j, "192.0.2.1", 0, JOIN_REACHED);
+	seeds_add(j, "10.0.0.1", 0);
+	seeds_add_alternative(j, "10.0.0.1", 0);
+	play_round(j, "10.0.0.1", 10 * US_PER_S, JOIN_FAILED);
 	assert_int_equal(w.lines, 1);
 }
 
@@ -495,8 +509,7 @@ test_the_only_alternative_is_needed(void **state)
 
 	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
 	log_sink(on_line);
-	seeds_add(j, "10.0.0.1", 0);
-	seeds_mark_alternatives(j);
+	seeds_add_alternative(j, "10.0.0.1", 0);
 	play_round(j, "10.0.0.1", 0, JOIN_FAILED);
 	assert_int_equal(w.lines, 1);
 }
@@ -735,6 +748,7 @@ main(void)
 	    T(test_again_is_a_beginning),
 	    T(test_quick_success_is_silent),
 	    T(test_one_alternative_is_enough),
+	    T(test_a_given_address_is_no_alternative),
 	    T(test_the_only_alternative_is_needed),
 	    T(test_lost_is_tried_again),
 	    T(test_many_members_share_a_lost_target),
