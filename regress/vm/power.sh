@@ -21,8 +21,8 @@ uses_dhcp() { # NAME networkd|NetworkManager ADDR ROUTER IFACE
 	printf '%s\n' "interface $5" "start $3" "end $3" "lease_file /dev/null" \
 	    "option subnet 255.255.255.0" "option router ${3%.*}.254" >"$DIR/$1/udhcpd.conf"
 	if [ ! -e "$DIR/$1/has-dhcp" ]; then
-		nsenter --net="/run/netns/$4" timeout 3000 udhcpd -f -a 1 "$DIR/$1/udhcpd.conf" \
-		    >/dev/null 2>&1 &
+		nsenter --net="/run/netns/$4" timeout "${LIMIT:?}" udhcpd -f -a 1 \
+		    "$DIR/$1/udhcpd.conf" >/dev/null 2>&1 &
 	fi
 	: >"$DIR/$1/has-dhcp"
 	if [ "$2" = networkd ]; then
