@@ -96,6 +96,8 @@ int device_choose_endpoint(const struct session *s, struct new_device *d);
 /* Publish an admission for the device of the command line. The caller has set s->o and
  * s->proxy. Returns an exit status. */
 int device_admit(struct session *s, const struct identity *id);
+/* Returns the advice for giving a device a new configuration, as the end of a sentence. */
+const char *device_renewal_advice(const char *interface);
 
 /* device_config.c */
 

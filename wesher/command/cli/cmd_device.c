@@ -99,8 +99,8 @@ deliver_configuration(const struct session *s, const struct new_device *d)
 		    "send the tunnel into itself: narrow that line",
 		    d->host);
 	if (isatty(STDOUT_FILENO) == 1 && !device_config_show_qr(d))
-		log_warnx("cannot show the QR code: install qrencode, and "
-			  "repeat the command with --replace");
+		log_warnx("cannot show the QR code: install qrencode, then %s",
+		    device_renewal_advice(s->proxy.interface));
 	return 0;
 }
 

@@ -122,3 +122,12 @@ device_admit(struct session *s, const struct identity *id)
 		return 1;
 	return sign_here(s, id);
 }
+
+/* --replace ends an admission, so a mesh without admission refuses it. */
+const char *
+device_renewal_advice(const char *interface)
+{
+	return saved_admins_exist(interface)
+		   ? "add the device again with --replace"
+		   : "remove the device and add it again";
+}

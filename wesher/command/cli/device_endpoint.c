@@ -119,16 +119,14 @@ warn_of_addr(const char *interface, const struct ipaddr *addr)
 		log_warnx(
 		    "the device reaches %s only from the local network; "
 		    "for other networks, run `wesher set --public-name "
-		    "NAME` or `wesher set --advertise-addr ADDR`, and add "
-		    "it again with --replace",
-		    IPADDR_STR(addr));
+		    "NAME` or `wesher set --advertise-addr ADDR`, then %s",
+		    IPADDR_STR(addr), device_renewal_advice(interface));
 	else if (is_routers_addr(interface, addr))
 		log_warnx(
 		    "the device will dial %s, which is your router's "
 		    "present address; if that can change, run `wesher "
-		    "set --public-name NAME` with a dynamic DNS name, and "
-		    "add it again with --replace",
-		    IPADDR_STR(addr));
+		    "set --public-name NAME` with a dynamic DNS name, then %s",
+		    IPADDR_STR(addr), device_renewal_advice(interface));
 }
 
 int
