@@ -105,6 +105,64 @@ test_a_stall_is_not_taken_for_a_filter(void **state)
 	}
 }
 
+static struct remote *
+member_that_has_left_tcp(void)
+{
+	struct remote *r = open_remote(2, RELAY);
+
+	net.no_udp = true;
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
+	net.no_udp = false;
+	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
+	run(5 * S);
+	return r;
+}
+
+static void
+return_to_tcp(struct remote *r)
+{
+	r->open = false;
+	r->uploads = true;
+	assert_true(works_within(20 * S, r, PEERS_PATH_TCP));
+	r->open = true;
+	r->uploads = false;
+}
+
+static void
+announce_new_interface(struct remote *r)
+{
+	r->meta.link++;
+	publish(r, PEERS_DIRECT);
+}
+
+static void
+test_a_quick_return_to_tcp_is_taken_for_a_filter(void **state)
+{
+	struct remote *r = member_that_has_left_tcp();
+
+	(void)state;
+	return_to_tcp(r);
+	assert_false(works_within(500 * S, r, PEERS_PATH_DIRECT));
+}
+
+/* The news of the reboot can arrive before or after the tunnel has returned to TCP. */
+static void
+test_a_reboot_of_the_member_is_not_taken_for_a_filter(void **state)
+{
+	struct remote *r = member_that_has_left_tcp();
+
+	announce_new_interface(r);
+	return_to_tcp(r);
+	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
+
+	start_again(state);
+	r = member_that_has_left_tcp();
+	return_to_tcp(r);
+	announce_new_interface(r);
+	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
+}
+
 /* Run until a punch has been answered, and this host sets that endpoint to confirm it. */
 static void
 run_until_confirmation(const struct remote *r)
@@ -285,6 +343,8 @@ main(void)
 	    TEST(test_a_path_without_any_answer_is_lost_in_the_end),
 	    TEST(test_a_busy_tunnel_on_tcp_tries_udp_only_once_it_passes),
 	    TEST(test_a_stall_is_not_taken_for_a_filter),
+	    TEST(test_a_quick_return_to_tcp_is_taken_for_a_filter),
+	    TEST(test_a_reboot_of_the_member_is_not_taken_for_a_filter),
 	    TEST(test_a_lost_confirmation_does_not_cost_a_round),
 	    TEST(test_a_path_that_is_never_confirmed_waits_for_the_next_round),
 	    TEST(test_a_skipped_punch_leaves_the_last_result),
