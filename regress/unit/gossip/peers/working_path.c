@@ -143,7 +143,9 @@ test_a_quick_return_to_tcp_is_taken_for_a_filter(void **state)
 
 	(void)state;
 	return_to_tcp(r);
-	assert_false(works_within(500 * S, r, PEERS_PATH_DIRECT));
+	assert_false(works_within(100 * S, r, PEERS_PATH_DIRECT));
+	announce_new_interface(r); /* It is too late to be the cause. */
+	assert_false(works_within(400 * S, r, PEERS_PATH_DIRECT));
 }
 
 /* The news of the reboot can arrive before or after the tunnel has returned to TCP. */
