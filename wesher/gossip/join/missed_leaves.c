@@ -53,11 +53,25 @@ missed_leaves_catch_up(struct join *join)
 	join->ask_leaves_at = join->self->now;
 }
 
+/*
+ * Does this host catch up, and has nothing come from the member since it began? The member's
+ * own packets outweigh the answers of others, who may have missed its return. mb may be NULL.
+ */
+static bool
+awaits_news_of(const struct join *join, const struct member *mb)
+{
+	const int64_t began_at = join->catch_up_until - RUMOUR_LIFETIME;
+
+	return join->self->now < join->catch_up_until &&
+	       (mb == NULL || mb->heard_at * US_PER_S <= began_at);
+}
+
 /* Can a member that seems to have failed have left without this host's knowledge? */
 static bool
-may_have_left(const struct join *join, bool has_answered)
+may_have_left(const struct join *join, const struct member *mb,
+    bool has_answered)
 {
-	return !has_answered || join->self->now < join->catch_up_until;
+	return !has_answered || awaits_news_of(join, mb);
 }
 
 void
@@ -69,7 +83,7 @@ missed_leaves_member_event(struct join *join, const struct swim_event *ev)
 
 	if (ev->type == SWIM_EV_LEFT)
 		fingerprints_add(left, &f);
-	else if (has_failed ? !may_have_left(join, ev->m->answered)
+	else if (has_failed ? !may_have_left(join, ev->m, ev->m->answered)
 			    : ev->direct)
 		fingerprints_drop(left, &f);
 	else if (has_failed && fingerprints_have(left, &f))
@@ -121,6 +135,8 @@ review_failed(struct join *join, struct leaves_message *q, struct state_node *n)
 {
 	const struct member *mb = find_member(join->self, n->name);
 
+	if (!may_have_left(join, mb, !n->is_unverified))
+		return;
 	/* The member table keeps its entry for the usual minute. If the leave is forged, a
 	 * restarting member needs that entry to keep its address. */
 	n->has_left |= missed_leaves_has(join, n->name);
@@ -136,7 +152,7 @@ review_online(struct join *join, struct leaves_message *q,
 {
 	struct fingerprint f;
 
-	if (join->self->now < join->catch_up_until) {
+	if (awaits_news_of(join, mb)) {
 		ask_about(join, q, mb->name);
 		return;
 	}
@@ -164,11 +180,8 @@ missed_leaves_tick(struct join *join, int64_t now)
 		if (!join->reconnect.missing_failed &&
 		    member_find(t, n->name, strlen(n->name)) == NULL)
 			ask_about(join, &q, n->name);
-	for (i = 0; i < failed_count(join->failed); i++) {
-		n = failed_at(join->failed, i, NULL);
-		if (may_have_left(join, !n->is_unverified))
-			review_failed(join, &q, n);
-	}
+	for (i = 0; i < failed_count(join->failed); i++)
+		review_failed(join, &q, failed_at(join->failed, i, NULL));
 	for (i = 0; i < t->n; i++)
 		if (!t->list[i]->is_self && t->list[i]->state <= MEMBER_SUSPECT)
 			review_online(join, &q, t->list[i]);

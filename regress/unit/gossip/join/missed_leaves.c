@@ -156,6 +156,26 @@ a_failure_after_a_return_is_listed(void **state)
 	assert_true(lists_app_as_failed(ADMIN));
 }
 
+/* DB has not heard of the return, and is asked by a host that has only just woken. */
+static void
+an_outdated_leave_does_not_hide_a_failure(void **state)
+{
+	const struct join *j = &mesh_of(ADMIN)->join;
+
+	(void)state;
+	leave(c, APP);
+	run_for(c, 20 * SEC);
+	set_partition(c, DB, DB + 1, 1);
+	start_member(c, APP);
+	run_for(c, 10 * SEC);
+	mesh_woke(mesh_of(ADMIN), j->self->now, 600 * SEC);
+	run_for(c, 12 * SEC);
+	host_power_off(c, APP);
+	heal(c);
+	run_for(c, 600 * SEC);
+	assert_true(lists_app_as_failed(ADMIN));
+}
+
 static void
 a_message_with_a_wrong_count_is_refused(void **state)
 {
@@ -182,6 +202,7 @@ main(void)
 	    W(a_newer_member_asks_about_the_leave),
 	    W(a_leave_during_an_outage_is_no_failure),
 	    W(a_failure_after_a_return_is_listed),
+	    W(an_outdated_leave_does_not_hide_a_failure),
 	    cmocka_unit_test(a_message_with_a_wrong_count_is_refused),
 	};
 
