@@ -292,6 +292,8 @@ print_signed(struct signing *s)
 				  s->args->sign.has_expires;
 	size_t i;
 
+	if (s->plan.nrecords > 1 && has_action(s->args) && !makes_ticket)
+		printf(COUNT_LINE_HEAD "%zu\n", s->plan.nrecords);
 	for (i = 0; i < s->plan.nrecords - makes_ticket; i++)
 		print_record(&s->plan.records[i]);
 	if (makes_ticket) {

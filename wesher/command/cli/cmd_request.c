@@ -107,6 +107,7 @@ request_main(struct conf *c, const struct arguments *args)
 struct signed_lines {
 	char host[NAME_MAX_LEN + 1];
 	struct signing_plan all; /* Only the array of records is used. */
+	size_t announced; /* the least number of records */
 	bool only_admissions;
 	const char *public_names; /* of the last ticket, or NULL */
 };
@@ -134,6 +135,11 @@ read_line(char *line, struct signed_lines *s)
 		if (!record_parse(line + strlen(RECORD_LINE_HEAD), &r))
 			return false;
 		add_record(s, &r);
+	} else if (strncmp(line, COUNT_LINE_HEAD, strlen(COUNT_LINE_HEAD)) ==
+		   0) {
+		s->announced =
+		    s->all.nrecords +
+		    strtoul(line + strlen(COUNT_LINE_HEAD), NULL, 10);
 	} else if (strstr(line, INVITATION_PREFIX) != NULL) {
 		struct conf ticket = {0};
 
@@ -174,6 +180,11 @@ install(const struct conf *c, struct proxy *p, const struct arguments *args,
 	const size_t n = s->all.nrecords;
 	int ret;
 
+	if (n < s->announced)
+		return ERROR(1,
+		    "the answer of `wesher admit` has only %zu of its %zu "
+		    "records: pass on all its lines",
+		    n, s->announced);
 	if (n > 0 && record_is_about_admin(&s->all.records[n - 1]))
 		return daemon_interface(c, p->interface) == 0
 			   ? key_change_publish(p, &s->all, rules)

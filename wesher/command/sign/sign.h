@@ -374,6 +374,8 @@ const char *proxy_try(const struct proxy *p, const char *line);
 /* The lines that `wesher request` prints and `wesher admit` reads: wesher-protocol(7),
  * Requests. A request is a line with identity and name, and then a snapshot. */
 #define RECORD_LINE_HEAD "wesher-record-1 "
+/* It precedes records that take effect only together, and has their number. */
+#define COUNT_LINE_HEAD "wesher-count-1 "
 
 struct request {
 	const char *public_names; /* of the requesting host, or NULL */
