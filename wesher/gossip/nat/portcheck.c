@@ -127,7 +127,8 @@ test_host(struct nat *nat, int64_t now, struct portcheck *c,
 		peers_view(nat->self->peers, mb, &v);
 		if (v.why == PEER_OK) {
 			nat->self->ops.trigger(&v.meta.overlay);
-			c->earliest = now + HANDSHAKE_DELAY;
+			if (!peers_session_is_valid(nat->self->peers, mb))
+				c->earliest = now + HANDSHAKE_DELAY;
 		}
 	}
 	if (mb != NULL && mb->tunnel_only) {
