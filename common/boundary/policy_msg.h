@@ -393,7 +393,7 @@ enum gossip_fd {
 };
 
 /* Seconds, see Limits in wesher-priv(8). */
-#define POLICY_ALIVE_INTERVAL 11 /* spans two gossip probes */
+#define POLICY_ALIVE_INTERVAL 15
 #define POLICY_SILENCE_MAX    30
 #define PRIV_LEAVE_MAX	      10
 

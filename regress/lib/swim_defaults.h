@@ -17,6 +17,7 @@
 	.is_on_demand = default_is_on_demand,                         \
 	.has_tunnel = default_has_tunnel,                             \
 	.unused_tunnel = default_unused_tunnel,                       \
+	.is_tunnel_silent = default_is_tunnel_silent,                 \
 	.tunnel_received = default_tunnel_received,                   \
 	.put_observation = default_put_observation,                   \
 	.got_answer = default_got_answer, .got_ack = default_got_ack, \
@@ -99,6 +100,14 @@ static inline bool
 default_is_on_demand(const struct member *m)
 {
 	(void)m;
+	return false;
+}
+
+static inline bool
+default_is_tunnel_silent(const struct member *m, int64_t now)
+{
+	(void)m;
+	(void)now;
 	return false;
 }
 

@@ -1,12 +1,14 @@
 /*
  * How a stream is opened through routers and tunnels. Its first packet takes the
  * whole way and is repeated as TCP does. When it arrives the way back exists, and
- * the request and its answer take the time of their round trips.
+ * the request and its answer take the time of their round trips. On a spare
+ * connection, that first packet stands for the request.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "regress/sim/underlay.h"
+#include "wesher/gossip/net/net_int.h"
 
 #define PORT_FIRST 32768
 #define PORTS	   28000
@@ -16,10 +18,11 @@ struct connection {
 	uint32_t life; /* of this entry */
 	uint32_t node, node_life, id; /* whose stream */
 	struct ipport from, to;
-	uint8_t *msg;
+	uint8_t *msg; /* NULL: it becomes a spare */
 	size_t len;
 	uint32_t key;
 	unsigned tries;
+	bool is_on_spare;
 };
 
 static void
@@ -98,7 +101,8 @@ connection_again(struct cluster *c, uint32_t i, uint32_t life)
 		return;
 	}
 	if (2 * wait > c->cfg.profile->stream_timeout) {
-		net_fail_in(c, &c->node[k->node], k->id, 0);
+		if (k->msg != NULL)
+			net_fail_in(c, &c->node[k->node], k->id, 0);
 		end(k);
 		return;
 	}
@@ -111,6 +115,39 @@ connection_again(struct cluster *c, uint32_t i, uint32_t life)
 	p->life = life;
 	queue_put(&c->q, what, c->now + wait);
 	send_syn(c, i);
+}
+
+void
+underlay_keep_spare(struct node *n, const struct ipport *from,
+    const struct ipport *to)
+{
+	struct spare_connection *s = n->spare, *const end = s +
+							    nitems(n->spare);
+
+	while (s < end && s->life == n->life && s->until > n->c->now)
+		s++;
+	if (s < end)
+		*s = (struct spare_connection){
+		    *from, *to, n->life, n->c->now + SPARE_TIMEOUT_S * SEC};
+}
+
+static bool
+take_spare(struct node *n, struct connection *k)
+{
+	struct spare_connection *s;
+
+	if (k->msg == NULL || user_stream_type(k->msg[0], k->msg + 1,
+				  k->len - 1) == USER_TCP_REQUEST)
+		return false;
+	for (s = n->spare; s < n->spare + nitems(n->spare); s++)
+		if (s->life == n->life && s->until > n->c->now &&
+		    ipport_cmp(&s->to, &k->to) == 0 &&
+		    ipaddr_eq(&s->from.ip, &k->from.ip)) {
+			k->from = s->from;
+			s->until = 0;
+			return true;
+		}
+	return false;
 }
 
 void
@@ -129,14 +166,17 @@ underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
 	k->to = *to;
 	k->key = host_seals(n, to);
 	k->len = len;
-	k->msg = malloc(len + 1);
-	sim_assert(k->msg != NULL);
-	memcpy(k->msg, msg, len);
+	if (msg != NULL) {
+		k->msg = malloc(len + 1);
+		sim_assert(k->msg != NULL);
+		memcpy(k->msg, msg, len);
+	}
 	k->from = (struct ipport){
 	    .port = (uint16_t)(PORT_FIRST + n->streams % PORTS)};
 	if (l != NULL)
 		k->from.ip = l->source[family_of(&to->ip)];
 	k->tries = 0;
+	k->is_on_spare = take_spare(n, k);
 	connection_again(n->c, i, k->life);
 }
 
@@ -151,6 +191,12 @@ connection_arrive(struct cluster *c, unsigned j, const struct parcel *syn)
 
 	if (!k->used || k->life != syn->life)
 		return;
+	if (k->msg == NULL) {
+		if (c->node[j].s != NULL && n->life == k->node_life)
+			underlay_keep_spare(n, &k->from, &k->to);
+		end(k);
+		return;
+	}
 	if (c->node[j].s == NULL) {
 		net_fail_in(c, n, k->id, us);
 		end(k);
@@ -172,7 +218,8 @@ connection_arrive(struct cluster *c, unsigned j, const struct parcel *syn)
 	p->key = k->key;
 	p->len = (uint32_t)k->len;
 	queue_put(&c->q, what,
-	    c->now + 2 * us + c->underlay->edge[j].queue_delay +
+	    c->now + (k->is_on_spare ? 0 : 2 * us) +
+		c->underlay->edge[j].queue_delay +
 		c->underlay->edge[k->node].queue_delay);
 	k->msg = NULL;
 	end(k);

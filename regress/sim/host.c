@@ -283,6 +283,15 @@ on_source(const struct ipport *to)
 	return l->source[family_of(&to->ip)];
 }
 
+static void
+on_preconnect(const struct ipport *to)
+{
+	if (host_current->c->underlay == NULL)
+		return;
+	host_current->streams++;
+	underlay_stream(host_current, 0, to, NULL, 0);
+}
+
 static const struct self_ops host_ops = {
     .accept = on_accept,
     .connects = on_connects,
@@ -299,6 +308,7 @@ static const struct self_ops host_ops = {
     .fallback_end = on_carry_end,
     .fallback_set_wgport = on_carry_to,
     .stream = on_stream,
+    .preconnect = on_preconnect,
     .resolve = on_resolve,
     .trigger = on_trigger,
     .save = on_save,
@@ -592,6 +602,10 @@ host_take(struct node *n, struct parcel *p)
 	case P_REPLY:
 		n->host->heard = p->key;
 		n->host->stream = p;
+		if (n->c->underlay != NULL && mesh_is_alone(m) &&
+		    user_stream_type(p->big[0], p->big + 1, p->len - 1) !=
+			USER_TCP_REPLY)
+			underlay_keep_spare(n, &p->origin, &p->dialled);
 		mesh_reply(m, now, p->id, p->big[0], p->big + 1, p->len - 1);
 		n->host->stream = NULL;
 		break;

@@ -66,6 +66,9 @@ distance(const struct cluster *c, unsigned a, unsigned b)
 	uint64_t s = c->seed ^ (lo << 32 | hi) * 0xff51afd7ed558ccdu;
 	double u = uniform(&s), z, us;
 
+	if (net->kind == LATENCY_ENDS)
+		return (a < c->n ? net->lo : net->hi) +
+		       (b < c->n ? net->lo : net->hi);
 	if (net->kind == LATENCY_UNIFORM)
 		return net->lo + (int64_t)(u * (double)(net->hi - net->lo));
 	z = sqrt(-2 * log(u)) * cos(6.283185307179586 * uniform(&s));
@@ -215,6 +218,8 @@ stream_put(struct cluster *c, const struct parcel *head, uint8_t *msg,
 	p->id = head->id;
 	p->life = head->life;
 	p->key = head->key;
+	p->origin = head->origin;
+	p->dialled = head->dialled;
 	p->big = msg;
 	p->len = (uint32_t)len;
 	queue_put(&c->q, what, c->now + us);
@@ -351,6 +356,8 @@ take_request(struct cluster *c, struct node *n, struct parcel *p)
 	}
 	head.id = p->id;
 	head.life = p->life;
+	head.origin = p->origin;
+	head.dialled = p->dialled;
 	stream_put(c, &head, reply, len, us + transfer(c, len));
 }
 

@@ -29,6 +29,7 @@ struct seeds;
 
 enum latency_kind {
 	LATENCY_UNIFORM, /* lo .. hi */
+	LATENCY_ENDS, /* the sum of both ends: lo for a host, hi for a router */
 	LATENCY_LOGNORMAL /* median and sigma, cut to lo .. hi */
 };
 
@@ -91,6 +92,13 @@ enum traffic_kind {
 	TRAFFIC_KINDS
 };
 
+/* As in wesher/gossip/net/spare.c. */
+struct spare_connection {
+	struct ipport from, to;
+	unsigned life; /* of the node */
+	int64_t until;
+};
+
 struct node {
 	struct cluster *c;
 	unsigned i;
@@ -102,6 +110,7 @@ struct node {
 	unsigned life;
 	bool paused, is_go;
 	int64_t held_until;
+	struct spare_connection spare[4];
 	uint8_t group; /* its partition */
 	double drop_in, drop_out;
 	struct seeds *join; /* while it tries saved members */

@@ -110,6 +110,10 @@ void underlay_call(struct node *n, const struct ipport *to,
 /* The relay process of n gets a request. */
 struct relay_request;
 void relay_set(struct node *n, const struct relay_request *req);
+/* An answered connection of n waits for its next stream. */
+void underlay_keep_spare(struct node *n, const struct ipport *from,
+    const struct ipport *to);
+/* With msg NULL, the connection only becomes a spare. */
 void underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
     const uint8_t *msg, size_t len);
 /* The latency of a stream between two hosts. */

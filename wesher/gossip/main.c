@@ -164,6 +164,12 @@ is_member_addr(const struct ipaddr *ip)
 	return mesh_has_member_at(g.mesh, ip);
 }
 
+static bool
+is_joining(void)
+{
+	return mesh_is_alone(g.mesh);
+}
+
 static void
 on_resolved(unsigned target, const struct ipaddr *addrs, size_t n,
     const char *why)
@@ -412,6 +418,7 @@ start_net(void)
 	    .handler = {on_packet, on_batch_done, on_request, on_reply,
 		on_failed, on_trapped},
 	    .known = is_member_addr,
+	    .is_joining = is_joining,
 	    .key = key_for,
 	};
 

@@ -103,6 +103,12 @@ connects(const struct ipport *to)
 	return !w.confined || to->port != 1;
 }
 
+static bool
+is_joining(void)
+{
+	return w.is_joining;
+}
+
 int
 setup(void **state)
 {
@@ -131,6 +137,7 @@ setup(void **state)
 	nc.cipher = w.cipher;
 	nc.known = is_known;
 	nc.connects = connects;
+	nc.is_joining = is_joining;
 	nc.handler = (struct net_handler){
 	    on_packet, NULL, on_request, on_reply, on_failed, NULL};
 	return net_start(&nc);
@@ -245,6 +252,8 @@ read_all(int fd, uint8_t *buf, size_t cap)
 			return n;
 		else
 			usleep(1000);
+		if (n >= FRAME_HEAD && n == FRAME_HEAD + frame_length(buf))
+			return n;
 	}
 	fail_msg("the stream was not closed");
 	return 0;

@@ -50,6 +50,7 @@ struct net_world {
 	unsigned lines;
 	int any; /* bind to the wildcard address of IPv4 (4) or IPv6 (6) */
 	bool echo; /* send packets back */
+	bool is_joining;
 	bool confined; /* the sandbox blocks streams to port 1 */
 	/* the address that counts as a member's; len 0: none */
 	struct ipaddr member;
@@ -73,7 +74,7 @@ int tcp_to_us(void);
 /* Write a framed block of plain, encrypted with a key. Returns its length. */
 size_t block(struct cipher *s, const void *plain, size_t len, uint8_t *out);
 
-/* The client reads until end of file. */
+/* The client reads one block, or until end of file. */
 size_t read_all(int fd, uint8_t *buf, size_t cap);
 
 #endif

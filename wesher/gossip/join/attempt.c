@@ -73,41 +73,51 @@ needs_nat_test_first(const struct join *join)
 		       underlay_has_legacy_member(join->addrs)));
 }
 
+/* Only once: a member reports each connection that brings no request. */
+void
+join_preconnect(struct join *join, const struct ipport *to)
+{
+	if (join->attempts.has_preconnected ||
+	    join->self->ops.preconnect == NULL ||
+	    !self_connects(join->self, to) ||
+	    ipaddr_same_lan(&join->addrs->underlay.announced, &to->ip))
+		return;
+	join->attempts.has_preconnected = true;
+	join->self->ops.preconnect(to);
+}
+
 uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 {
 	struct overlay_addr *overlay = &join->addrs->overlay;
-	const uint32_t nat_test_id =
-	    needs_nat_test(join, to) ? nat_detect_start(join->nat, now, to) : 0;
-	const bool awaits_nat_test = nat_test_id != 0 &&
-				     needs_nat_test_first(join);
+	const bool tests_nat = needs_nat_test(join, to);
+	const bool awaits_nat_test = tests_nat && needs_nat_test_first(join);
 	struct join_attempt *o;
+	uint32_t id;
 
 	/* A member has joined this host meanwhile and knows its address: keep
 	 * it. */
 	if (!overlay->chosen && overlay->candidates == NULL &&
 	    swim_members(join->self->swim)->n > 1)
 		overlay_addr_chosen(join->addrs, now);
-	if (!awaits_nat_test && overlay->chosen)
-		return swim_join(join->self->swim, now, to, 0);
+	/* The exchange comes first, so that it gets the spare connection. */
+	if (!awaits_nat_test && overlay->chosen) {
+		id = swim_join(join->self->swim, now, to, 0);
+		if (tests_nat)
+			(void)nat_detect_start(join->nat, now, to);
+		return id;
+	}
 	if ((o = calloc(1, sizeof(*o))) == NULL)
 		return 0;
 	*o = (struct join_attempt){.to = *to,
-	    .nat_test_id = nat_test_id,
+	    .nat_test_id = tests_nat ? nat_detect_start(join->nat, now, to) : 0,
 	    .awaits_nat_test = awaits_nat_test};
 	if (!overlay->chosen &&
 	    (o->probe_id = start_probe(join, now, to)) == 0) {
 		free(o);
 		return 0;
 	}
-	o->id = o->probe_id != 0 ? o->probe_id : nat_test_id;
-	/* Only once: a member under load may close a stream that is idle. */
-	if (!join->attempts.has_preconnected &&
-	    join->self->ops.preconnect != NULL &&
-	    !ipaddr_same_lan(&join->addrs->underlay.announced, &to->ip)) {
-		join->attempts.has_preconnected = true;
-		join->self->ops.preconnect(o->id);
-	}
+	o->id = o->probe_id != 0 ? o->probe_id : o->nat_test_id;
 	TAILQ_INSERT_TAIL(&join->attempts.list, o, entry);
 	return o->id;
 }

@@ -9,6 +9,7 @@
  * If the original was off, both join. Each then hears the announcements of the other, and
  * reports it. The one that is left signs a later announcement, so that the members turn to it.
  */
+#include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/gossip/join/join_int.h"
 
@@ -29,6 +30,7 @@ static void
 ask_saved_members(struct join *join)
 {
 	const struct state *s = join->state;
+	const bool is_first_round = join->clone.may_ask_again;
 	struct ipport via[SAVED_ADDRS_MAX];
 	unsigned helper = 0, k, n;
 	size_t i;
@@ -38,7 +40,10 @@ ask_saved_members(struct join *join)
 		if (reconnect_is_behind_nat_at(join, &via[0]))
 			continue;
 		for (k = 0; k < n; k++)
-			swim_copy_probe_ask(join->self->swim, helper, &via[k]);
+			swim_copy_probe_ask(join->self->swim, helper, &via[k],
+			    is_first_round);
+		if (is_first_round)
+			join_preconnect(join, &via[0]);
 		helper++;
 	}
 }
@@ -145,6 +150,10 @@ clone_check_tick(struct join *join, int64_t now)
 		ask_again(join, now);
 		return;
 	}
+	if (c->is_waiting)
+		log_debug("no copy of this host runs: %s",
+		    is_denied_by_all(join) ? "the members say so"
+					   : "none has answered");
 	c->check_at = NEVER;
 	c->is_waiting = c->may_ask_again = false;
 	name_conflict_forget(join, NULL);

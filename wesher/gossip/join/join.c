@@ -41,8 +41,10 @@ on_attempt(void *arg, const struct ipport *to)
 			   : join->enrolment.request(join->enrolment.arg, to);
 	log_debug("joining through %s", ipport_str(to, buf));
 	if (join->enrolment.request != NULL && join->state->mesh.needs_key &&
-	    !join->state->has_key)
+	    !join->state->has_key) {
+		join_preconnect(join, to);
 		return join->enrolment.request(join->enrolment.arg, to);
+	}
 	if (kept_addr_needs_query(join->addrs))
 		return swim_join(self->swim, self->now, to, SWIM_JOIN_QUERY);
 	return join_attempt_start(join, self->now, to);

@@ -5,6 +5,8 @@
 
 /* attempt.c */
 
+/* Open a connection for a later step of a join. It also stands in for a lost SYN. */
+void join_preconnect(struct join *join, const struct ipport *to);
 void join_attempts_free(struct join *join);
 /* Start a join, with NAT detection and a probe first if they are needed.
  * Returns its id, or 0 when out of memory. */

@@ -385,6 +385,7 @@ const struct swim_ops member_events_ops = {
     .is_on_demand = peers_is_on_demand,
     .got_answer = peers_note_answer,
     .tunnel_received = peers_path_received,
+    .is_tunnel_silent = peers_is_silent,
     .put_observation = put_observed,
     .got_ack = on_ack,
     .got_observation = on_observed,

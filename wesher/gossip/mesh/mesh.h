@@ -45,6 +45,8 @@ void mesh_adopt_route(struct mesh *m, const struct policy_route *r);
 void mesh_leave(struct mesh *m, int64_t now);
 void mesh_stop(struct mesh *m, int64_t now);
 
+/* Is no other member online? */
+bool mesh_is_alone(const struct mesh *m);
 /* Is a member, in any state, at this address and the cluster port? */
 bool mesh_has_member_at(const struct mesh *m, const struct ipaddr *ip);
 

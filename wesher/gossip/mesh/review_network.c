@@ -43,6 +43,45 @@ why_offline(struct mesh *m)
 	return NULL;
 }
 
+static bool
+has_route(const struct mesh *m, const struct ipport *to)
+{
+	return to->ip.len != 0 && !ipaddr_is_loopback(&to->ip) &&
+	       m->self.ops.source(to).len != 0;
+}
+
+static bool
+has_route_to(const struct mesh *m, const struct member *mb)
+{
+	struct peer_view v;
+
+	peers_view(m->self.peers, mb, &v);
+	return has_route(m, &v.endpoint) ||
+	       (!mb->tunnel_only && has_route(m, &mb->at));
+}
+
+/* A laptop without a network would search for paths in vain, and wake many times a second. */
+void
+review_routes_to_members(struct mesh *m)
+{
+	const struct policy_net *net = &m->addrs.underlay.net;
+	const struct member_table *t;
+	bool is_offline;
+	unsigned i;
+
+	if (m->self.swim == NULL)
+		return;
+	t = swim_members(m->self.swim);
+	m->self.has_lost_default_route =
+	    m->had_default_route && net->def4.len == 0 && net->def6.len == 0;
+	is_offline = m->self.tunnel_only && m->self.has_lost_default_route &&
+		     swim_online(m->self.swim) > 1;
+	for (i = 0; i < t->n && is_offline; i++)
+		is_offline = t->list[i]->is_self ||
+			     !has_route_to(m, t->list[i]);
+	peers_set_offline(m->self.peers, m->self.now, is_offline);
+}
+
 static void
 review_offline(struct mesh *m)
 {

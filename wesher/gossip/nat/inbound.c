@@ -179,6 +179,9 @@ inbound_was_tested_by(const struct nat *nat, const struct ipaddr *tester,
 	const struct inbound_family *f =
 	    &nat->inbound.family[tester->len == 16];
 
+	/* A neighbour always comes in, so its test would settle nothing. */
+	if (reached && is_at_same_site(nat, tester))
+		return false;
 	return ipaddr_eq(tester, reached ? &f->reached_by : &f->missed_by);
 }
 

@@ -31,6 +31,20 @@ void pktinfo_read(struct msghdr *m, struct arrival *at);
 /* Fill in *at for an accepted stream. */
 void pktinfo_of_stream(int fd, struct arrival *at);
 
+/* spare.c */
+
+#define SPARES_MAX	4
+#define SPARE_TIMEOUT_S 2
+
+/* ready() is called whenever a connection to that address can be taken. */
+void
+spares_start(struct event_base *base, void (*ready)(const struct ipport *to));
+void spares_stop(void);
+/* Keep a socket for a moment, or close it if there is no room. */
+void spare_keep(int fd, const struct ipport *to, bool is_connected);
+/* Returns a connected socket, or -1. */
+int spare_take(const struct ipport *to);
+
 /* stream_limit.c */
 
 /* Limits on TCP streams. A stranger is an address that no member has. A stream
@@ -47,6 +61,7 @@ void pktinfo_of_stream(int fd, struct arrival *at);
 #define REPLY_BYTES_MAX		  (64u << 20)
 
 enum stream_kind {
+	STREAM_IDLE, /* accepted and answered; a further request may come */
 	STREAM_STRANGER, /* accepted from an address that no member has */
 	STREAM_MEMBER, /* accepted from a member's address */
 	STREAM_AUTHENTICATED, /* accepted and authenticated */

@@ -59,7 +59,7 @@ stream_limit_remove(struct stream_limit *l, struct limited_stream *u)
 unsigned
 stream_limit_accepted(const struct stream_limit *l)
 {
-	return l->n[STREAM_STRANGER] + l->n[STREAM_MEMBER] +
+	return l->n[STREAM_IDLE] + l->n[STREAM_STRANGER] + l->n[STREAM_MEMBER] +
 	       l->n[STREAM_AUTHENTICATED];
 }
 
@@ -125,9 +125,10 @@ stream_limit_excess(const struct stream_limit *l,
 	/* All clients of a proxy on this host share its address. */
 	if (q != NULL && !local_addr_is_proxy(&u->source))
 		return q;
-	if (l->n[STREAM_STRANGER] > STRANGER_STREAMS_MAX ||
-	    stream_limit_accepted(l) > STREAMS_MAX)
+	if (l->n[STREAM_STRANGER] > STRANGER_STREAMS_MAX)
 		return find_oldest(l, u, STREAM_STRANGER);
+	if (stream_limit_accepted(l) > STREAMS_MAX)
+		return find_oldest(l, u, STREAM_IDLE);
 	if (l->bytes[STREAM_STRANGER] > STRANGER_BYTES_MAX ||
 	    stream_limit_buffered(l) > UNAUTHENTICATED_BYTES_MAX)
 		return find_largest(l);

@@ -22,8 +22,12 @@
 #define INITIATION_BYTES  148
 #define RESPONSE_BYTES	  92
 #define KEEPALIVE_BYTES	  32
+#define MESSAGE_BYTES	  224 /* of a probe or an echo */
 /* A reading may be somewhat older than its request, and so lack the last messages. */
 #define OWN_TRAFFIC_MARGIN (250 * US_PER_MS)
+#define IDLE_AFTER	   (10 * US_PER_S)
+#define KEEPALIVE_WAIT	   ((POLICY_KEEPALIVE + 2) * US_PER_S)
+#define ANSWER_WAIT	   (12 * US_PER_S)
 /* Traffic with longer gaps consists of single exchanges. */
 #define USE_GAP_MAX (20 * US_PER_S)
 
@@ -88,6 +92,12 @@ peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since)
 	return peer_stats_fresh(ps, since);
 }
 
+bool
+peers_will_read_by(const struct peers *ps, int64_t now, int64_t at)
+{
+	return ps->req.stats_at != now && ps->poll_at <= at && now < at;
+}
+
 void
 liveness_poll_in(struct peers *ps, int64_t wait)
 {
@@ -142,8 +152,12 @@ peers_is_unanswered(const struct member *m, int64_t since)
 void
 peers_note_gossip(const struct member *m, int64_t now)
 {
-	if (m->udata != NULL)
-		((struct peer *)m->udata)->live.gossip_at = now;
+	struct peer *p = m->udata;
+
+	if (p == NULL)
+		return;
+	p->live.gossip_at = now;
+	p->live.messages += p->live.messages < UINT8_MAX;
 }
 
 /* May the new bytes be no more than a handshake, or messages of the daemons? */
@@ -184,6 +198,44 @@ shows_use(const struct peer *p, const struct policy_stat *s)
 	       !are_wireguards_own(s->tx - p->tx);
 }
 
+static bool
+is_idle_path(const struct peers *ps, const struct peer *p)
+{
+	return p->state == PATH_UP &&
+	       ps->now - MAX(p->live.traffic_at, p->live.sent_at) > IDLE_AFTER;
+}
+
+/* Answered gossip must not make an idle path look busy: the silence after it would cause a ping. */
+static bool
+is_only_gossip(const struct peer *p, const struct policy_stat *s)
+{
+	uint64_t own = 2 * TRAFFIC_BYTES_MIN + p->live.messages * MESSAGE_BYTES;
+
+	if (s->handshake != p->handshake)
+		own += INITIATION_BYTES + RESPONSE_BYTES;
+	else if (p->live.messages == 0)
+		return false;
+	return s->rx != p->rx && s->rx + s->tx < p->rx + p->tx + own;
+}
+
+/* WireGuard answers data within 10 s. Any other packet begins the interval of keepalives anew. */
+static void
+expect_keepalive(const struct peers *ps, struct peer *p,
+    const struct policy_stat *s)
+{
+	struct path *t = p->path;
+
+	if (s->rx != p->rx && s->rx != 0) {
+		t->owes_answer = false;
+		t->keepalive_due = ps->now + KEEPALIVE_WAIT;
+	} else if (s->tx > p->tx && !t->owes_answer &&
+		   t->keepalive_due != NEVER) {
+		t->owes_answer = !are_wireguards_own(s->tx - p->tx);
+		t->keepalive_due =
+		    ps->now + (t->owes_answer ? ANSWER_WAIT : KEEPALIVE_WAIT);
+	}
+}
+
 static void
 compare_counters(struct peers *ps, struct peer *p, const struct policy_stat *s)
 {
@@ -191,8 +243,12 @@ compare_counters(struct peers *ps, struct peer *p, const struct policy_stat *s)
 	const bool is_own = is_own_traffic(p, s);
 	/* In a large mesh, gossip would keep some tunnel busy all the time. */
 	const bool counts = l->read_at != LONG_AGO &&
-			    !(is_own && ps->n > LARGE_MESH_THRESHOLD);
+			    !(is_own && ps->n > LARGE_MESH_THRESHOLD) &&
+			    !(is_idle_path(ps, p) && is_only_gossip(p, s));
 
+	l->messages = 0;
+	if (path_is_active(p))
+		expect_keepalive(ps, p, s);
 	if (s->rx != p->rx && s->rx != 0) {
 		l->received_after = l->read_at;
 		l->received_at = ps->now;

@@ -88,6 +88,22 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 	peer_send_requests(ps);
 }
 
+void
+peers_set_offline(struct peers *ps, int64_t now, bool is_offline)
+{
+	struct peer *p;
+
+	if (is_offline == ps->paths.is_offline)
+		return;
+	ps->now = now;
+	ps->paths.is_offline = is_offline;
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (path_is_active(p) && p->state != PATH_RESTING)
+			path_lost(ps, p,
+			    is_offline ? "this host has no route"
+				       : "this host has a route again");
+}
+
 /* Linux wipes the keys of all sessions when it suspends. */
 void
 peers_woke(struct peers *ps, int64_t now)

@@ -88,6 +88,7 @@ check_stream_type(uint8_t type)
 	switch (type) {
 	case MSG_PING:
 	case MSG_ACK:
+	case MSG_NACK:
 	case MSG_PUSHPULL:
 	case MSG_USER:
 	case MSG_ERR:

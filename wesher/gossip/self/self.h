@@ -83,7 +83,8 @@ struct self_ops {
 	/* Send msg by TCP. mesh_reply() or mesh_failed() gets the result. */
 	void (*stream)(uint32_t id, const struct ipport *to, const uint8_t *msg,
 	    size_t len);
-	void (*preconnect)(uint32_t id); /* net_preconnect(), or NULL */
+	/* net_preconnect(), or NULL. */
+	void (*preconnect)(const struct ipport *to);
 	/* Send a request to the relay process. Returns 0, or -1. */
 	int (*relay)(const struct relay_request *r);
 	/* Has it bound this port of --relay? A different program may have it. */
@@ -194,6 +195,7 @@ struct self {
 	bool sync_without_waiting;
 	bool members_changed; /* the modules have yet to hear of a change */
 	int save_error; /* the errno of the last save, or 0 */
+	bool has_lost_default_route;
 	bool leaving;
 	bool is_dormant; /* the mesh refuses this host: see trust/dormancy.c */
 

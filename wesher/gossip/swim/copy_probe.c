@@ -132,9 +132,16 @@ swim_copy_probe_repeat(struct swim *s, int64_t now)
 }
 
 void
-swim_copy_probe_ask(struct swim *s, unsigned helper, const struct ipport *via)
+swim_copy_probe_ask(struct swim *s, unsigned helper, const struct ipport *via,
+    bool by_tcp_too)
 {
-	copy_probe_ask(s, &s->copy_probes[PROBE_FOR_CLONE], helper, via);
+	struct copy_probe *p = &s->copy_probes[PROBE_FOR_CLONE];
+	struct member own_name = *s->self;
+
+	copy_probe_ask(s, p, helper, via);
+	own_name.at = *via;
+	if (by_tcp_too)
+		stream_ping(s, &own_name, p->seqno + helper);
 }
 
 bool

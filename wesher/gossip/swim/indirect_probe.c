@@ -7,11 +7,17 @@
 
 #include "wesher/gossip/swim/swim_int.h"
 
+/* A host that has just started may not have met a running member again. */
+#define MEETING_DURATION  (3 * SEC)
+#define RTT_GUESS	  (SEC / 5)
+#define EARLY_NACK_MARGIN (SEC / 10)
+
 void
 indirect_init(struct swim *s)
 {
 	TAILQ_INIT(&s->indirect.list);
 	RB_INIT(&s->indirect.by_seqno);
+	s->indirect.started_at = s->now;
 }
 
 static int
@@ -43,12 +49,46 @@ indirect_free(struct swim *s)
 		indirect_end(s, r);
 }
 
+/* The probes from next_nack on stay in the order of their nacks. */
+static void
+queue_probe(struct swim *s, struct indirect_probe *r)
+{
+	struct indirect *all = &s->indirect;
+	struct indirect_probe *later = TAILQ_LAST(&all->list, indirect_fifo);
+
+	if (all->next_nack == NULL || later->nack_at <= r->nack_at) {
+		later = NULL;
+		TAILQ_INSERT_TAIL(&all->list, r, fifo);
+	} else {
+		later = all->next_nack;
+		while (later->nack_at <= r->nack_at)
+			later = TAILQ_NEXT(later, fifo);
+		TAILQ_INSERT_BEFORE(later, r, fifo);
+	}
+	if (all->next_nack == later)
+		all->next_nack = r;
+}
+
+/*
+ * A host behind NAT that boots after a power cut waits for this nack. A missed keepalive and
+ * an unanswered ping show that no copy of it runs.
+ */
+static int64_t
+nack_delay(const struct swim *s, const struct member *m)
+{
+	const int64_t rtt = member_rtt(m) != -1 ? member_rtt(m) : RTT_GUESS;
+
+	if (!m->tunnel_only || !s->ops->is_tunnel_silent(m, s->now))
+		return s->prof->nack_delay;
+	return earlier(2 * rtt + EARLY_NACK_MARGIN, s->prof->nack_delay);
+}
+
 /*
  * A probe is remembered for as long as the least healthy member may wait for
  * it.
  */
 static struct indirect_probe *
-indirect_new(struct swim *s)
+indirect_new(struct swim *s, const struct member *m)
 {
 	struct indirect_probe *r;
 
@@ -59,14 +99,12 @@ indirect_new(struct swim *s)
 	do
 		r->seqno = s->ops->random(s->arg);
 	while (RB_FIND(indirect_tree, &s->indirect.by_seqno, r) != NULL);
-	r->nack_at = s->now + s->prof->nack_delay;
+	r->nack_at = s->now + nack_delay(s, m);
 	r->end = s->now +
 		 s->prof->probe_interval *
 		     (s->prof->awareness_max > 0 ? s->prof->awareness_max : 1);
 	RB_INSERT(indirect_tree, &s->indirect.by_seqno, r);
-	TAILQ_INSERT_TAIL(&s->indirect.list, r, fifo);
-	if (s->indirect.next_nack == NULL)
-		s->indirect.next_nack = r;
+	queue_probe(s, r);
 	s->indirect.n++;
 	return r;
 }
@@ -102,6 +140,15 @@ find_target(struct swim *s, const struct msg_indirect *r)
 	return ipport_cmp(&m->at, &a) == 0 ? m : NULL;
 }
 
+bool
+indirect_is_gone(const struct swim *s, const struct member *m)
+{
+	if (m == NULL)
+		return s->now - s->indirect.started_at >= MEETING_DURATION;
+	return m->tunnel_only && m->state >= MEMBER_DEAD &&
+	       (m->state == MEMBER_LEFT || !m->connected);
+}
+
 void
 indirect_request(struct swim *s, const struct ipport *from,
     const struct msg_indirect *req)
@@ -118,7 +165,11 @@ indirect_request(struct swim *s, const struct ipport *from,
 			probe_send_ack(s, &to, req->seqno);
 		return;
 	}
-	if (s->mode != SWIM_RUN || m == NULL || (r = indirect_new(s)) == NULL) {
+	/* A host behind NAT names no source. It would take this nack for proof that no copy runs. */
+	if (m == NULL && req->src_addr.len == 0 && !indirect_is_gone(s, NULL))
+		return;
+	if (s->mode != SWIM_RUN || m == NULL ||
+	    (r = indirect_new(s, m)) == NULL) {
 		if (req->nack)
 			send_nack(s, &to, req->seqno);
 		return;
@@ -127,8 +178,7 @@ indirect_request(struct swim *s, const struct ipport *from,
 	r->to = to;
 	r->nack = req->nack;
 	/* A host behind NAT that returns asks about its own name, and waits for the answer. */
-	if (r->nack && m->tunnel_only && m->state >= MEMBER_DEAD &&
-	    (m->state == MEMBER_LEFT || !m->connected)) {
+	if (r->nack && indirect_is_gone(s, m)) {
 		send_nack(s, &to, req->seqno);
 		r->nack = false;
 	}

@@ -81,7 +81,11 @@ ping_reply(struct swim *s, const struct stream *st, uint8_t type,
     const uint8_t *body, size_t len)
 {
 	struct msg_ack ack;
+	uint32_t seqno;
 
+	if (type == MSG_NACK && msg_get_nack(body, len, &seqno) == 0 &&
+	    seqno == st->seqno)
+		copy_probe_nack(s, seqno);
 	if (type != MSG_ACK || msg_get_ack(body, len, &ack) == -1 ||
 	    ack.seqno != st->seqno)
 		return;
@@ -128,25 +132,29 @@ swim_stream_failed(struct swim *s, int64_t now, uint32_t id, int error,
 	free(st);
 }
 
-/* A ping over TCP is answered on its stream. */
+/* A ping over TCP is answered on its stream. A host behind NAT that returns pings its own name. */
 static int
 ping_request(struct swim *s, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen)
 {
-	struct msg_ack ack = {.seqno = 0};
 	struct msg_ping p;
+	bool is_for_self;
 	ssize_t n;
 
 	if (msg_get_ping(body, len, &p) == -1) {
 		s->count.bad_message++;
 		return -1;
 	}
-	if ((p.node.len != 0 && !swim_is_self(s, &p.node)) ||
-	    !copy_probe_may_answer(s, p.seqno) ||
+	is_for_self = p.node.len == 0 || swim_is_self(s, &p.node);
+	if (!(is_for_self ? copy_probe_may_answer(s, p.seqno)
+			  : indirect_is_gone(s,
+				member_find(&s->t, (const char *)p.node.p,
+				    p.node.len))) ||
 	    (*reply = malloc(MESSAGE_MAX)) == NULL)
 		return 0;
-	ack.seqno = p.seqno;
-	n = msg_put_ack(*reply, MESSAGE_MAX, &ack);
+	n = is_for_self ? msg_put_ack(*reply, MESSAGE_MAX,
+			      &(struct msg_ack){.seqno = p.seqno})
+			: msg_put_nack(*reply, MESSAGE_MAX, p.seqno);
 	*replylen = n == -1 ? 0 : (size_t)n;
 	return 0;
 }

@@ -361,6 +361,8 @@ struct swim_ops {
 	    const struct member *m);
 	/* Is the path to m up, and has its tunnel received anything since then? */
 	bool (*tunnel_received)(const struct member *m, int64_t since);
+	/* Has the tunnel to m missed a keepalive, and received nothing since? */
+	bool (*is_tunnel_silent)(const struct member *m, int64_t now);
 	/*
 	 * Write the payload of an ack to a tunnel-only member: the endpoint at
 	 * which this host sees it. Returns the length, at most
@@ -483,9 +485,9 @@ void swim_copy_probe_start(struct swim *s, int64_t now, const struct ipport *at,
 /* Send the direct ping of that probe again. */
 void swim_copy_probe_repeat(struct swim *s, int64_t now);
 /* Let the member at `via` send the ping. Helpers are numbered from 0, and each may be asked
- * at several addresses. */
-void
-swim_copy_probe_ask(struct swim *s, unsigned helper, const struct ipport *via);
+ * at several addresses. By TCP, a member only says at once that the name is gone. */
+void swim_copy_probe_ask(struct swim *s, unsigned helper,
+    const struct ipport *via, bool by_tcp_too);
 /* Has a different host answered the last such probe, and at that address? */
 bool swim_copy_has_answered(const struct swim *s, const struct ipport *at);
 /* Has each helper said that it gets no answer? */

@@ -651,12 +651,15 @@ struct indirect {
 	struct indirect_tree by_seqno;
 	/* The oldest probe that may still need a nack. */
 	struct indirect_probe *next_nack;
+	int64_t started_at;
 	unsigned n;
 };
 
 void indirect_init(struct swim *s);
 void indirect_request(struct swim *s, const struct ipport *from,
     const struct msg_indirect *r);
+/* Is this host behind NAT known to be off without a ping? With NULL, its name is unknown. */
+bool indirect_is_gone(const struct swim *s, const struct member *m);
 void indirect_ack(struct swim *s, uint32_t seqno);
 void indirect_probe_run_timers(struct swim *s);
 int64_t indirect_deadline(const struct swim *s);

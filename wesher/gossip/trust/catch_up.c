@@ -59,6 +59,32 @@ catch_up_same_records(struct trust *trust, const struct member *mb)
 		take_unsigned_answer(trust, mb);
 }
 
+static void
+ask_member(struct trust *trust, const struct member *mb)
+{
+	/* If the sandbox rules out its port, the member has to begin any exchange. */
+	if (self_connects(trust->self, &mb->at))
+		enrolment_begin(trust, &mb->at, false);
+	else
+		summaries_send_to(trust, mb, true);
+}
+
+/* The search for a path drops a SYN that waits in the tunnel, and TCP repeats it after a second. */
+static bool
+awaits_path(const struct member *mb)
+{
+	return mb->tunnel_only && !peers_has_had_path(mb) &&
+	       !peers_is_resting(mb);
+}
+
+void
+catch_up_path_found(struct trust *trust, const struct member *mb)
+{
+	if (trust->catch_up.is_waiting && is_other_online_member(mb) &&
+	    mb->tunnel_only && member_supports_records(mb))
+		ask_member(trust, mb);
+}
+
 int64_t
 catch_up_deadline(const struct trust *trust)
 {
@@ -95,11 +121,9 @@ catch_up_tick(struct trust *trust, int64_t now)
 			take_unsigned_answer(trust, mb);
 			continue;
 		}
-		/* If the sandbox rules out its port, the member has to begin any exchange. */
-		if (self_connects(trust->self, &mb->at))
-			enrolment_begin(trust, &mb->at, false);
-		else
-			summaries_send_to(trust, mb, true);
+		if (awaits_path(mb))
+			continue;
+		ask_member(trust, mb);
 		asked++;
 	}
 }

@@ -64,7 +64,7 @@ run_probes(const struct member *mb, unsigned seconds, bool is_cured)
 
 	for (i = 0; i < 10 * seconds; i++) {
 		w.mesh->self.now = w.now += 100 * US_PER_MS;
-		if (i % (10 * POLICY_ALIVE_INTERVAL) == 0)
+		if (i % (10 * REVIEW_INTERVAL_S) == 0)
 			probe_runs_watch(&w.mesh->probes);
 		(void)probe_runs_tick(&w.mesh->probes, false);
 		if (is_cured)
@@ -94,10 +94,10 @@ a_cure_is_noticed_within_three_looks(void **state)
 	findings_set(&all->findings, &w.mesh->self, mb, &fault);
 	all->automatic_at = w.now + 240 * US_PER_S;
 
-	run_probes(mb, 5 * POLICY_ALIVE_INTERVAL, false);
+	run_probes(mb, 5 * REVIEW_INTERVAL_S, false);
 	assert_true(findings_have(&all->findings, mb));
 	assert_in_range(nprobes, 1, 2 * 2 * SIZE_ROUND_MAX);
-	run_probes(mb, 3 * POLICY_ALIVE_INTERVAL, true);
+	run_probes(mb, 3 * REVIEW_INTERVAL_S, true);
 	assert_false(findings_have(&all->findings, mb));
 }
 

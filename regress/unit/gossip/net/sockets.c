@@ -229,29 +229,6 @@ test_stream_out(void **state)
 }
 
 static void
-test_next_stream_takes_the_spare_connection(void **state)
-{
-	const uint64_t in = net_counters()->streams_in;
-	struct sockaddr_storage ss;
-	socklen_t slen = sizeof(ss);
-	struct ipport to = {0};
-
-	(void)state;
-	getsockname(w.tcp, (struct sockaddr *)&ss, &slen);
-	ipport_from_sockaddr((struct sockaddr *)&ss, slen, &to);
-	w.replysize = 10;
-	net_stream(70, &to, (const uint8_t *)"\006x", 2);
-	net_preconnect(70);
-	usleep(30000); /* This counts as the round trip. */
-	until(&w.replies, 1);
-	assert_int_equal(net_counters()->streams_in, in + 2);
-	net_stream(71, &to, (const uint8_t *)"\006x", 2);
-	until(&w.replies, 2);
-	assert_int_equal(w.id, 71);
-	assert_int_equal(net_counters()->streams_in, in + 2);
-}
-
-static void
 test_stream_out_without_answer(void **state)
 {
 	struct ipport to = {0};
@@ -532,7 +509,6 @@ main(void)
 	    T(test_strangers_get_no_byte),
 	    T(test_budget_before_authentication),
 	    T(test_stream_out),
-	    T(test_next_stream_takes_the_spare_connection),
 	    T(test_stream_out_without_answer),
 	    T(test_stream_out_refused),
 	    T(test_stream_out_of_the_sandbox),

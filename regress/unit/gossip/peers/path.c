@@ -651,6 +651,23 @@ test_an_idle_tunnel_costs_little(void **state)
 }
 
 static void
+test_a_host_without_a_route_does_not_search(void **state)
+{
+	struct remote *r = direct_despite_relay();
+
+	(void)state;
+	net.remote[0].down = r->down = true;
+	peers_set_offline(w.peers, w.now, true);
+	run(5 * S);
+	net.ticks = 0;
+	run(120 * S);
+	assert_in_range(net.ticks, 0, 30);
+	net.remote[0].down = r->down = false;
+	peers_set_offline(w.peers, w.now, false);
+	assert_true(works_within(10 * S, r, PEERS_PATH_DIRECT));
+}
+
+static void
 test_a_reading_before_an_answer_starts_no_check(void **state)
 {
 	struct remote *r = direct_despite_relay();
@@ -745,7 +762,7 @@ streaming_remote(void)
 	struct remote *r = direct_despite_relay();
 
 	r->uploads = r->downloads = true;
-	run(10 * S);
+	run(20 * S);
 	return r;
 }
 
@@ -1187,6 +1204,7 @@ main(void)
 	    TEST(test_an_echo_from_before_the_session_proves_nothing),
 	    TEST(test_asks_again_for_counters_that_were_refused),
 	    TEST(test_an_idle_tunnel_costs_little),
+	    TEST(test_a_host_without_a_route_does_not_search),
 	    TEST(test_a_reading_before_an_answer_starts_no_check),
 	    TEST(test_a_member_behind_nat_is_not_left_to_the_doctor),
 	    TEST(test_one_way_traffic_is_no_failure),

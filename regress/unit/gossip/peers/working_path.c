@@ -211,13 +211,27 @@ test_a_lost_confirmation_does_not_cost_a_round(void **state)
 }
 
 static void
-test_a_path_that_is_never_confirmed_waits_for_the_next_round(void **state)
+test_a_failed_switch_is_repeated_soon(void **state)
 {
 	struct remote *r = member_that_answers_a_punch();
 
 	(void)state;
 	r->open = false;
+	run(8 * S);
+	assert_true(works(r, PEERS_PATH_DIRECT));
+}
+
+static void
+test_a_path_that_is_never_confirmed_is_tried_twice(void **state)
+{
+	struct remote *r = member_that_answers_a_punch();
+
+	(void)state;
+	r->open = r->punches = false;
 	run(S);
+	r->moves = 0;
+	run(6 * S);
+	assert_int_not_equal(r->moves, 0); /* A loss may have been brief. */
 	r->moves = 0;
 	run(35 * S);
 	assert_int_equal(r->moves, 0);
@@ -348,7 +362,8 @@ main(void)
 	    TEST(test_a_quick_return_to_tcp_is_taken_for_a_filter),
 	    TEST(test_a_reboot_of_the_member_is_not_taken_for_a_filter),
 	    TEST(test_a_lost_confirmation_does_not_cost_a_round),
-	    TEST(test_a_path_that_is_never_confirmed_waits_for_the_next_round),
+	    TEST(test_a_failed_switch_is_repeated_soon),
+	    TEST(test_a_path_that_is_never_confirmed_is_tried_twice),
 	    TEST(test_a_skipped_punch_leaves_the_last_result),
 	    TEST(test_an_outage_of_this_host_is_not_blamed_on_the_routers),
 	    TEST(test_a_further_punch_waits_for_an_idle_moment),

@@ -391,8 +391,8 @@ stream_layers(void **state)
 			continue;
 		v = bare();
 		v.p[0] = (uint8_t)t;
-		known = t == MSG_PING || t == MSG_ACK || t == MSG_PUSHPULL ||
-			t == MSG_USER || t == MSG_ERR;
+		known = t == MSG_PING || t == MSG_ACK || t == MSG_NACK ||
+			t == MSG_PUSHPULL || t == MSG_USER || t == MSG_ERR;
 		assert_true((unwrap_free(v) == MSG_OK) == known);
 	}
 }

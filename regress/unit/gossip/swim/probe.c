@@ -612,6 +612,7 @@ unknown_target_is_nacked_at_once(void **state)
 	(void)state;
 	rig_populate(r, 2);
 	asker = addr_of("m1");
+	r->s->indirect.started_at -= 10 * SEC;
 	feed_indirect(&asker, "nobody", "198.51.100.7", true);
 	assert_int_equal(rig_count_to(r, MSG_NACK, &asker), 1);
 	/* A known name at another address is not pinged: it may be a
