@@ -609,7 +609,7 @@ void
 kernel_links_changed(struct node *n)
 {
 	queue_put(&n->c->q, local_parcel(n, P_LINKS),
-	    n->c->now + NET_SETTLE * US_PER_MS);
+	    n->c->now + NET_QUICK * US_PER_MS);
 }
 
 /* All hosts write their expulsions here, and none reads them. */

@@ -99,6 +99,7 @@ start_priv(struct policyd *p, const struct root_conf *pol)
 	p->log_limit = (struct bucket){.rate = 1, .burst = 100};
 	p->rule_notices = (struct bucket){.rate = 1, .burst = 30};
 	p->net_notices = p->rule_notices;
+	p->quick_notices = (struct bucket){.rate = 1, .burst = 5};
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->is_userspace = hello->is_userspace;

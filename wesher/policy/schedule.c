@@ -23,11 +23,14 @@ schedule_hosts(struct policyd *p)
 void
 schedule_net(struct policyd *p)
 {
-	if (p->net_at == 0)
-		p->net_at = p->env.now +
-			    (bucket_take(&p->net_notices, p->env.now)
-				    ? NET_SETTLE
-				    : NET_DELAY);
+	if (p->net_at != 0)
+		return;
+	if (bucket_take(&p->quick_notices, p->env.now))
+		p->net_at = p->env.now + NET_QUICK;
+	else if (bucket_take(&p->net_notices, p->env.now))
+		p->net_at = p->env.now + NET_SETTLE;
+	else
+		p->net_at = p->env.now + NET_DELAY;
 }
 
 void

@@ -1585,6 +1585,21 @@ test_net_settles(void **state)
 	assert_in_range(notices, 10, 25);
 }
 
+static void
+test_first_net_changes_are_read_at_once(void **state)
+{
+	(void)state;
+	begin(PS_READY);
+	p->quick_notices = (struct bucket){.rate = 1, .burst = 1};
+	p->net_notices = p->quick_notices;
+	schedule_net(p);
+	assert_int_equal(p->net_at, p->env.now + NET_QUICK);
+	later(NET_QUICK);
+	timers_run(p);
+	schedule_net(p);
+	assert_int_equal(p->net_at, p->env.now + NET_SETTLE);
+}
+
 /* An incomplete reading of the host's addresses would let the policy accept too
  * much. */
 static void
@@ -2193,6 +2208,7 @@ main(void)
 	    T(test_inspect_leaves_room),
 	    T(test_net),
 	    T(test_net_settles),
+	    T(test_first_net_changes_are_read_at_once),
 	    T(test_net_look_that_fails),
 	    T(test_bypass),
 	    T(test_net_of_one_interface),
