@@ -73,12 +73,24 @@ public_add() { # HOST
 	gateway "$1" "$SUBNET.254"
 }
 
-# The link goes first, so that no connection is closed. The disk stays, and
-# public_add boots the host again.
+# Only the disk stays.
+forget_host() { # HOST
+	rm -r "${DIR:?}/$1/run" "$DIR/$1/pid"
+	HOSTS=$(echo "$HOSTS " | sed "s/ $1 / /")
+}
+
+# The link goes first, so that no connection is closed. public_add boots the host again.
 public_loses_power() { # HOST
 	kill -9 "$(cat "$DIR/$1/uplink")" "$(cat "$DIR/$1/pid")"
-	rm -r "${DIR:?}/$1/run" "$DIR/$1/pid" "$DIR/$1/latency"
-	HOSTS=$(echo "$HOSTS " | sed "s/ $1 / /")
+	rm "$DIR/$1/latency"
+	forget_host "$1"
+}
+
+# inner_add boots the host again.
+inner_loses_power() { # HOST
+	on "$1" ip link del eth0
+	kill -9 "$(cat "$DIR/$1/pid")"
+	forget_host "$1"
 }
 
 site_add() { # ROUTER N KIND [ADDR]

@@ -45,6 +45,11 @@ has_answered() { # TO [RTT]
 	[ "$(first_answer "$@")" != none ]
 }
 
+last_path() { # TO
+	answers "$1" | tail -n 10 |
+	    awk -v rtt=$DIRECT '$2 < rtt { direct = 1 } END { print direct ? "direct" : "relayed" }'
+}
+
 # The longest time between two answers.
 longest_gap() { # TO
 	answers "$1" | awk 'NR > 1 && $1 - last > gap { gap = $1 - last }

@@ -39,7 +39,7 @@ vpn_start() { # HOST
 		vs_options="$vs_options --relay 51900-51909 ${RELAY_RATE:+--relay-rate $RELAY_RATE}"
 	fi
 	# shellcheck disable=SC2086
-	start "$1" --log-level debug $vs_options
+	start "$1" --log-level "${LOG_LEVEL:-debug}" $vs_options
 }
 
 vpn_overlay() { # HOST
