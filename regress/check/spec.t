@@ -2,7 +2,8 @@
 # The descriptions of a release for others than Debian: what rpmlint, rpmspec
 # and shellcheck say to them, and what they pack. rpm's is built by rpmbuild with
 # the macros of systemd that Debian lacks; of Alpine's and Arch's the shell
-# functions are run, without their tools and libraries. check-long also runs makepkg.
+# functions are run, without their tools and libraries. Only check-long builds the packages,
+# and runs makepkg.
 . "$(dirname "$0")/lib.sh"
 . regress/check/contents.sh
 need git
@@ -86,6 +87,8 @@ sum=$(sha512sum <"$tarball" | cut -d ' ' -f 1)
 for f in APKBUILD PKGBUILD; do
 	check "$f has the tarball's checksum" grep -q "$sum" "$spec/$f"
 done
+
+[ "${LENGTH:-}" = long ] || done_testing
 
 # The build is without optimization, which is quicker. package.t builds with a
 # distribution's flags. Fedora's gcc 15 warns of a string that leaves no room for its NUL,

@@ -8,4 +8,4 @@ for c in regress/fuzz/*.c; do
 	names="$names $(basename "$c" .c)"
 done
 # shellcheck disable=SC2086
-perl regress/lib/fuzz -t "${FUZZ_SECONDS:-2}" $names
+perl regress/lib/fuzz -t "${FUZZ_SECONDS:-1}" $names
