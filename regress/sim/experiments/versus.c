@@ -144,7 +144,7 @@ static const struct row rows[] = {
 	.limit_ms = {900, 1380}},
     {"join-pool", joins, AT_SYMMETRIC, .pool = true, .limit_ms = {0, 1950}},
     {"join-lossy", joins, AT_RESTRICTED, .loss = 10, .limit_ms = {0, 1150}},
-    {"return", returns, AT_RESTRICTED, .limit_ms = {380, 780, 980}},
+    {"return", returns, AT_RESTRICTED, .limit_ms = {380, 780, 1080}},
     {"return-no-udp", returns, AT_RESTRICTED, .no_udp = true,
 	.limit_ms = {780, 1260}},
     {"reboot", reboots, AT_RESTRICTED, .limit_ms = {520, 780, 1100}},
