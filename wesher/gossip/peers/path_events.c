@@ -55,6 +55,14 @@ has_lost_endpoint(const struct endpoints *was, const struct endpoints *is)
 	return false;
 }
 
+static bool
+has_offered(const struct peer *p)
+{
+	return p->state > PATH_OFFERING ||
+	       (p->state == PATH_OFFERING && p->path->steps > 0 &&
+		   p->path->punch.offers > 0);
+}
+
 void
 peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
     bool observed, const struct outer *outer)
@@ -77,8 +85,7 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 		if (!changed || !p->want.behind_nat)
 			continue;
 		path_punch_reset(ps, p);
-		if (p->path->type == PEERS_PATH_NONE &&
-		    p->state > PATH_OFFERING)
+		if (p->path->type == PEERS_PATH_NONE && has_offered(p))
 			path_lost(ps, p, "this host has a new endpoint");
 		else if (lost && path_is_direct(p->path))
 			path_verify(ps, p, "this host has a new endpoint");
