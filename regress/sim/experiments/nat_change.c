@@ -229,7 +229,8 @@ static const struct change {
     {"an inside member restarts", restart_inside, 1, 1},
     {"an inside member reboots", reboot_inside, 6, 6},
     {"a public member restarts", restart_public, 4, 20},
-    {"a public member reboots", reboot_public, 1, 4},
+    /* In a few meshes, two servers repeat their handshake after a second. */
+    {"a public member reboots", reboot_public, 2, 4},
     {"a public member dies for good", kill_public, 5, 30},
     {"all public members die, one returns after ten minutes", lose_all_public,
 	120, 120},
