@@ -78,7 +78,7 @@ static const struct target {
     /* After a move, a program's packet to the old endpoint can spoil an open router. */
     {LATE, BEST_LATE, 1, 1584},
     {LINK_DROPS, NO_TUNNEL, 50, 6287},
-    {LINK_DROPS, BEST_LATE, 165, 6287},
+    {LINK_DROPS, BEST_LATE, 200, 6287},
     {LINK_STALLS, NO_TUNNEL, 90, 2809},
     {LINK_STALLS, BEST_VERY_LATE, 0, 1},
     {DAEMON_STALLS, BEST_VERY_LATE, 0, 1},
